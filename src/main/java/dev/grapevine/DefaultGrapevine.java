@@ -33,12 +33,12 @@ import dev.grapevine.runtime.lease.LeaseRuntime;
 import dev.grapevine.runtime.node.BackupWriter;
 import dev.grapevine.runtime.node.DataTypeFactory;
 import dev.grapevine.runtime.node.HandleRegistry;
-import dev.grapevine.runtime.node.JoinLeaveCoordinator;
 import dev.grapevine.runtime.node.LeaseNodeAdapter;
 import dev.grapevine.runtime.node.LocalMember;
 import dev.grapevine.runtime.node.NodeBinder;
 import dev.grapevine.runtime.node.NodeComponents;
 import dev.grapevine.runtime.node.NodeConfig;
+import dev.grapevine.runtime.node.NodeJoiner;
 import dev.grapevine.runtime.node.NodeShutdown;
 import dev.grapevine.runtime.node.NodeStatus;
 import dev.grapevine.runtime.node.NodeViews;
@@ -79,7 +79,7 @@ final class DefaultGrapevine implements Grapevine {
     private final DataTypeFactory dataTypes;
     private final StoreDropper dropper;
     private final LeaseRuntime leases;
-    private final JoinLeaveCoordinator joinLeave;
+    private final NodeJoiner joiner;
     private final NodeShutdown shutdown;
     private final NodeBinder binder;
 
@@ -98,8 +98,8 @@ final class DefaultGrapevine implements Grapevine {
         this.dataTypes = new DataTypeFactory(node);
         this.dropper = new StoreDropper(views.stores(), node.ingress());
         this.leases = new LeaseRuntime(new LeaseNodeAdapter(node, dataTypes, this::ready));
-        this.joinLeave = new JoinLeaveCoordinator(node, leases);
-        this.shutdown = new NodeShutdown(node, joinLeave, leases);
+        this.joiner = new NodeJoiner(node);
+        this.shutdown = new NodeShutdown(node, leases);
         this.binder = new NodeBinder(node, shutdown);
     }
 
@@ -135,12 +135,12 @@ final class DefaultGrapevine implements Grapevine {
 
     @Override
     public Mono<Void> join() {
-        return joinLeave.join();
+        return joiner.join();
     }
 
     @Override
     public Mono<Void> leave() {
-        return joinLeave.leave();
+        return shutdown.leave();
     }
 
     @Override
@@ -166,7 +166,7 @@ final class DefaultGrapevine implements Grapevine {
 
     @Override
     public Mono<Void> updateMetadata(Map<String, String> metadata) {
-        return joinLeave.updateMetadata(metadata);
+        return joiner.updateMetadata(metadata);
     }
 
     @Override

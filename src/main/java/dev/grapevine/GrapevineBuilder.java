@@ -14,6 +14,7 @@ import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.runtime.link.LocalSeedRegistry;
 import dev.grapevine.runtime.node.NodeConfig;
+import dev.grapevine.runtime.node.ShutdownTimeouts;
 import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.SyncPolicy;
 import dev.grapevine.storage.log.FileDisk;
@@ -85,7 +86,8 @@ public final class GrapevineBuilder {
     private GrapevineTracing tracing = GrapevineTracing.NONE;
     private long backlogBytes = SystemEnvironment.defaultBacklogBytes();
     private long stateBudget = SystemEnvironment.defaultStateBudget();
-    private Duration drainTimeout = DEFAULT_DRAIN_TIMEOUT;
+    private @Nullable Duration shutdownTimeout;
+    private @Nullable Duration drainTimeout;
     private @Nullable Disk disk;
     private SyncPolicy sync = SyncPolicy.EVERY_SECOND;
     private boolean daemon;
@@ -349,11 +351,32 @@ public final class GrapevineBuilder {
     }
 
     /**
+     * Sets the deadline of a shutdown: the total time of {@link Grapevine#leave()}, {@link Grapevine#drain()} and
+     * {@link Grapevine#stop()}, whatever the peers and handlers do. Its last 5 s, or at most half of it, are reserved
+     * for the last writes and messages.
+     *
+     * <p>The default is 25 s, or longer if {@link #drainTimeout} is set or the hand-over or leave timeout is raised, so
+     * that each can be used in full. {@link #build()} fails if such a timeout does not fit into an explicit deadline.
+     *
+     * @param timeout at least 1 s
+     * @return this builder
+     */
+    public GrapevineBuilder shutdownTimeout(Duration timeout) {
+        if (timeout.toSeconds() < 1) {
+            throw new IllegalArgumentException(
+                    "shutdownTimeout must be at least 1 s, but was " + timeout.toMillis() + " ms");
+        }
+        this.shutdownTimeout = timeout;
+        return this;
+    }
+
+    /**
      * Sets how long {@link Grapevine#stop()} waits, in total, for running responders and workers, this node's requests
-     * and {@code send} calls, topic subscribers, and work under leases, including scheduled runs. The default is 20 s.
+     * and {@code send} calls, topic subscribers, and work under leases, including scheduled runs. The default is what
+     * the {@link #shutdownTimeout} allows: 20 s.
      *
      * <p>Responders, workers and work under leases that are still running then are cancelled, and other workers repeat
-     * the jobs. This node's unfinished {@code send} calls become dead letters, whose subscribers get the same time again.
+     * the jobs. This node's unfinished {@code send} calls become dead letters.
      * Streams of replies get at most 5 s.
      *
      * @param timeout zero or more
@@ -519,6 +542,7 @@ public final class GrapevineBuilder {
                     "maxFrameBytes must be at least " + 2L * largest + " for a payload limit of " + largest
                             + " bytes (maxPayloadBytes, maxEntryBytes), but was " + limits.maxFrameBytes());
         }
+        ShutdownTimeouts shutdown = ShutdownTimeouts.of(shutdownTimeout, drainTimeout, settings);
         Environment ownEnvironment = environment;
         Environment used = ownEnvironment == null ? SystemEnvironment.create("grapevine-" + cluster) : ownEnvironment;
         MemberId id = memberId != null
@@ -541,7 +565,7 @@ public final class GrapevineBuilder {
                 effectiveSettings(),
                 backlogBytes,
                 stateBudget,
-                drainTimeout,
+                shutdown,
                 disk,
                 sync,
                 () -> given != null ? given : RSocketTransport.create(limits, cluster, letsTheProcessEnd, security),

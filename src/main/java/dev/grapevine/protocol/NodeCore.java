@@ -28,8 +28,10 @@ import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.PeerCapabilities;
+import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.PublishCapacity;
 import dev.grapevine.protocol.step.RejectReason;
@@ -61,6 +63,7 @@ public final class NodeCore {
 
     private final Origin self;
     private final long tickNanos;
+    private final Lifecycle lifecycle = new Lifecycle();
     private final SwimCore swim;
     private final OverlayCore overlay;
     private final DisseminationCore topics;
@@ -122,12 +125,7 @@ public final class NodeCore {
         this.rumors =
                 new StoreRumors(settings.rumors(), stores, () -> swim.present().size(), random, now);
         this.departure = new LeaveCoordinator(
-                stores,
-                peer -> swim.present().containsKey(peer),
-                settings.antiEntropy().handOverTimeout(),
-                topics::owesEarlyMessages,
-                since -> overlay.reconnect(since, latest, out),
-                this::announceLeave);
+                lifecycle, stores, new DepartureView(), settings.antiEntropy().handOverTimeout());
         this.calls = new CallCore(
                 self, settings.dissemination().maxPayloadBytes(), new CallsClusterView(), random, this::reachOrEmit);
         this.responders = new ResponderIndex(self.origin(), stores, calls);
@@ -165,9 +163,7 @@ public final class NodeCore {
         topics.partial(overlay.isPartial(), now, out);
         notifyNeighbours(now);
         topics.settle(overlay::isSeeking, now, out);
-        if (departure.waitsFor(input)) {
-            departure.advance(overlay.isSeeking(), linked.stream().anyMatch(swim.present()::containsKey), now, out);
-        }
+        departure.advance(input, now, out);
         joins.settle();
         health.settle(swim.healthScore(), Math.max(0, swim.present().size() - 1), now, out);
         stores.flushJournal(out);
@@ -230,9 +226,11 @@ public final class NodeCore {
             stores.proceed(now, out);
         } else if (input instanceof Input.FlushKey flush) {
             stores.flushWrites(flush.store(), flush.key());
-        } else if (input instanceof Input.HandOver) {
+        } else if (input instanceof Input.HandOver handOver) {
+            departure.announce();
+            lifecycle.enter(Phase.HANDING_OVER);
             stores.stopWriting(now, out);
-            departure.handOver(now);
+            departure.begin(handOver.maxNanos(), now);
         } else if (input instanceof Input.Confirm wanted) {
             stores.confirm(wanted, swim.present().keySet(), overlay.isPartial(), now, out);
         } else if (input instanceof Input.ConfirmedWrite confirmed) {
@@ -245,19 +243,18 @@ public final class NodeCore {
 
     private void onMembership(Input.OfMembership input, Time now) {
         if (input instanceof Input.Join join) {
+            lifecycle.enter(Phase.JOINED);
             stores.expect(join.expectedMembers());
             joins.begin(now.nanos());
             stores.join(now);
             topics.join(now);
-            calls.join();
             swim.initialSync(stores.isInInitialSync());
             swim.join(now, fromSwim(now));
             overlay.join(join.seeds(), join.more(), now, out);
         } else if (input instanceof Input.UpdateMetadata update) {
             swim.updateMetadata(update.metadata(), now, fromSwim(now));
         } else if (input instanceof Input.Leave) {
-            calls.leave();
-            departure.leave(now);
+            leave(now);
         } else {
             throw unhandled(input);
         }
@@ -328,13 +325,16 @@ public final class NodeCore {
         write(update.store(), update.decision().decide(stores.entries(update.store())), now);
     }
 
-    /** Announces to the other members that this one is leaving. */
-    private void announceLeave() {
-        writeCensus(stores.leave(), latest);
-        joins.show(shown);
-        tailLoss.finish(linked);
-        overlay.leave(out);
-        swim.leave(latest, fromSwim(latest));
+    private void leave(Time now) {
+        boolean hasJoined = lifecycle.hasReached(Phase.JOINED);
+        if (lifecycle.enter(Phase.LEAVING)) {
+            calls.leave();
+            departure.begin(Long.MAX_VALUE, now);
+        }
+        if (!hasJoined) {
+            lifecycle.enter(Phase.LEFT);
+            departure.confirmed();
+        }
     }
 
     /**
@@ -644,7 +644,60 @@ public final class NodeCore {
         stores.forEachEntry(store, visitor);
     }
 
+    private final class DepartureView implements LeaveCoordinator.Cluster {
+
+        @Override
+        public boolean stays(Origin peer) {
+            return swim.present().containsKey(peer);
+        }
+
+        @Override
+        public boolean isLinked() {
+            return linked.stream().anyMatch(this::stays);
+        }
+
+        @Override
+        public boolean isSeeking() {
+            return overlay.isSeeking();
+        }
+
+        @Override
+        public boolean hasPublished() {
+            return topics.hasPublished();
+        }
+
+        @Override
+        public boolean owesEarlyMessages() {
+            return topics.owesEarlyMessages();
+        }
+
+        @Override
+        public int reconnect(long since) {
+            return overlay.reconnect(since, latest, out);
+        }
+
+        @Override
+        public void announce() {
+            writeCensus(stores.leave(), latest);
+            joins.show(shown);
+            tailLoss.finish(linked);
+            overlay.leave(out);
+            swim.leave(latest, fromSwim(latest));
+        }
+    }
+
     private final class CallsClusterView implements ClusterView {
+
+        @Override
+        public Lifecycle lifecycle() {
+            return lifecycle;
+        }
+
+        @Override
+        public boolean hasLeft(Origin member) {
+            return swim.status(member) == MemberStatus.LEFT;
+        }
+
         @Override
         public Map<Origin, Member> present() {
             return swim.present();

@@ -52,7 +52,7 @@ public class GrapevineAutoConfiguration {
         return properties::seeds;
     }
 
-    /** Builds the node, without binding or joining it. The lifecycles stop it, within Spring's timeouts. */
+    /** Builds the node, without binding or joining it. The lifecycles stop it. */
     @Bean(destroyMethod = "")
     @ConditionalOnMissingBean
     Grapevine grapevine(
@@ -91,12 +91,9 @@ public class GrapevineAutoConfiguration {
     @Bean
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     GrapevineLifecycle grapevineTransportLifecycle(
-            Grapevine grapevine,
-            GrapevineProperties properties,
-            GrapevineTlsProperties tls,
-            ApplicationContext context) {
+            Grapevine grapevine, GrapevineTlsProperties tls, ApplicationContext context) {
         return GrapevineLifecycle.transport(grapevine)
-                .draining(properties.drainTimeout())
+                .blocking()
                 .checking(() -> {
                     // Mocks and simulated nodes open no port.
                     if (!Mocks.isMock(grapevine) && !context.containsBean("grapevineSimulatedNode")) {
@@ -110,13 +107,10 @@ public class GrapevineAutoConfiguration {
     @Bean
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     GrapevineLifecycle grapevineStopLifecycle(
-            Grapevine grapevine,
-            GrapevineProperties properties,
-            ConfigurableApplicationContext context,
-            ObjectProvider<PendingSends> pending) {
+            Grapevine grapevine, ConfigurableApplicationContext context, ObjectProvider<PendingSends> pending) {
         NodeStopper stopper =
                 new NodeStopper(grapevine, context, pending.stream().toList());
-        return GrapevineLifecycle.last(grapevine, stopper::stop).draining(properties.drainTimeout());
+        return GrapevineLifecycle.last(grapevine, stopper::stop).blocking();
     }
 
     /** Joins the cluster late in startup and leaves it early in shutdown. */

@@ -5,6 +5,7 @@ import dev.grapevine.spring.restart.RestartableGrapevine;
 import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
@@ -50,16 +51,15 @@ public final class GrapevineLifecycle implements SmartLifecycle {
     private final int phase;
     private final Mono<Void> starting;
     private final Mono<Void> stopping;
-    private final Duration drainTimeout;
+    private final boolean blocks;
     private volatile boolean running;
 
     private GrapevineLifecycle(String name, int phase, Mono<Void> starting, Mono<Void> stopping) {
-        this(name, phase, starting, stopping, Duration.ZERO);
+        this(name, phase, starting, stopping, false);
     }
 
-    private GrapevineLifecycle(
-            String name, int phase, Mono<Void> starting, Mono<Void> stopping, Duration drainTimeout) {
-        this.drainTimeout = drainTimeout;
+    private GrapevineLifecycle(String name, int phase, Mono<Void> starting, Mono<Void> stopping, boolean blocks) {
+        this.blocks = blocks;
         this.name = name;
         this.phase = phase;
         this.starting = starting;
@@ -101,21 +101,21 @@ public final class GrapevineLifecycle implements SmartLifecycle {
 
     /** Only drains the node when it is stopped. */
     GrapevineLifecycle withoutStopping(Grapevine grapevine) {
-        return new GrapevineLifecycle(name, phase, starting, step(grapevine, grapevine::drain), drainTimeout);
+        return new GrapevineLifecycle(name, phase, starting, step(grapevine, grapevine::drain), blocks);
     }
 
     /** Adds a check that runs after the start. If it throws, this lifecycle stops and startup fails. */
     GrapevineLifecycle checking(Runnable check) {
         Mono<Void> checked = Mono.<Void>fromRunnable(check).onErrorResume(error -> stopping.then(Mono.error(error)));
-        return new GrapevineLifecycle(name, phase, starting.then(checked), stopping, drainTimeout);
+        return new GrapevineLifecycle(name, phase, starting.then(checked), stopping, blocks);
     }
 
     /**
-     * Blocks for up to the drain timeout when it is stopped. Spring's timeout of the phase begins only after that, so
-     * it can neither destroy the beans of running handlers nor be used up by them.
+     * Blocks until its stop has ended, which the node's deadline bounds. Spring's timeout of the phase begins only after
+     * that, so it can neither destroy the beans of running handlers nor cut the handover short.
      */
-    GrapevineLifecycle draining(Duration timeout) {
-        return new GrapevineLifecycle(name, phase, starting, stopping, timeout);
+    GrapevineLifecycle blocking() {
+        return new GrapevineLifecycle(name, phase, starting, stopping, true);
     }
 
     private static Mono<Void> step(Grapevine grapevine, Supplier<Mono<Void>> step) {
@@ -145,7 +145,7 @@ public final class GrapevineLifecycle implements SmartLifecycle {
      * @return a lifecycle with the same phase
      */
     public GrapevineLifecycle waiting(UnaryOperator<Mono<Void>> passing) {
-        return new GrapevineLifecycle(name, phase, passing.apply(starting), passing.apply(stopping), drainTimeout);
+        return new GrapevineLifecycle(name, phase, passing.apply(starting), passing.apply(stopping), blocks);
     }
 
     @Override
@@ -189,7 +189,7 @@ public final class GrapevineLifecycle implements SmartLifecycle {
     }
 
     /**
-     * Leaves or stops without blocking, except that the auto-configured node is awaited for up to its drain timeout.
+     * Leaves or stops without blocking, except that the auto-configured node is awaited for up to its shutdown timeout.
      *
      * @param callback called on completion or failure; a failure is logged
      */
@@ -204,7 +204,7 @@ public final class GrapevineLifecycle implements SmartLifecycle {
                         failure -> LOG.warn("Failed to stop Grapevine's {} cleanly", name, failure))
                 .onErrorComplete()
                 .doFinally(signal -> callback.run());
-        Waiter.awaitAtMost(stopped, drainTimeout);
+        Waiter.awaitAtMost(stopped, blocks ? ChronoUnit.FOREVER.getDuration() : Duration.ZERO);
     }
 
     @Override

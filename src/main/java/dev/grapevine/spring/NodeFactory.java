@@ -22,9 +22,10 @@ final class NodeFactory {
 
     private static final String SEEDS = "grapevine.seeds";
 
-    /** This property and the next are bound here, because {@link GrapevineProperties} is a public record and cannot grow. */
+    /** These properties are bound here, because {@link GrapevineProperties} is a public record and cannot grow. */
     static final String STATE_BUDGET = "grapevine.state.budget";
 
+    static final String SHUTDOWN_TIMEOUT = "grapevine.shutdown-timeout";
     static final String MAX_PEERS = "grapevine.max-peers";
 
     private final GrapevineProperties properties;
@@ -59,9 +60,15 @@ final class NodeFactory {
                 "grapevine.metadata", properties.metadata(), () -> builder.metadata(properties.metadata()));
         builder.links(properties.links().toLimits())
                 .settings(properties.toSettings())
-                .drainTimeout(
-                        PropertyValidator.atLeast("grapevine.drain-timeout", properties.drainTimeout(), Duration.ZERO))
                 .tls(tls);
+        Binder.get(environment)
+                .bind("grapevine.drain-timeout", Duration.class)
+                .map(timeout -> PropertyValidator.atLeast("grapevine.drain-timeout", timeout, Duration.ZERO))
+                .ifBound(builder::drainTimeout);
+        Binder.get(environment)
+                .bind(SHUTDOWN_TIMEOUT, Duration.class)
+                .ifBound(timeout ->
+                        PropertyValidator.valid(SHUTDOWN_TIMEOUT, timeout, () -> builder.shutdownTimeout(timeout)));
         DataSize backlog = properties.topics().backlog();
         if (backlog != null) {
             PropertyValidator.valid("grapevine.topics.backlog", backlog, () -> builder.backlogBytes(backlog.toBytes()));

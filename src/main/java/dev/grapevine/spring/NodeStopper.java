@@ -1,9 +1,8 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.internal.StopHook;
 import dev.grapevine.spring.support.PendingSends;
-import dev.grapevine.spring.support.Waiter;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -17,16 +16,13 @@ import reactor.core.publisher.Mono;
 /** Stops the node in the last phase, once Spring's tasks have ended: they may enqueue, publish and write until then. */
 record NodeStopper(Grapevine grapevine, ConfigurableApplicationContext context, List<PendingSends> pending) {
 
-    private static final Duration FLUSH_LIMIT = Duration.ofSeconds(3);
-
-    /** Blocks for the tasks and their messages, and returns the node's stop. */
+    /** Blocks for the tasks, and returns the node's stop, which waits for their messages. */
     Mono<Void> stop() {
         if (context.isClosed() && context.getBeanFactory() instanceof DefaultListableBeanFactory beans) {
             destroyExecutors(beans);
         }
         Mono<Void> flushed = Mono.when(pending.stream().map(PendingSends::flush).toList());
-        Waiter.awaitAtMost(flushed.onErrorComplete(), FLUSH_LIMIT); // the senders report what the stop then refuses
-        return grapevine.stop();
+        return grapevine.stop().contextWrite(subscriber -> subscriber.put(StopHook.class, new StopHook(flushed)));
     }
 
     /**

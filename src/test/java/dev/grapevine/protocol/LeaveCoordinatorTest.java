@@ -10,7 +10,10 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.PeerCapabilities;
+import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
 import java.time.Duration;
@@ -22,7 +25,7 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-class LeaveCoordinatorTest {
+class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
 
     private static final Origin SELF = new Origin(new MemberId(0, 1), 1);
     private static final Origin PEER = new Origin(new MemberId(0, 2), 1);
@@ -33,19 +36,17 @@ class LeaveCoordinatorTest {
             SELF, AntiEntropySettings.DEFAULT, new SplittableRandom(1), new Time(0, 0), new PeerCapabilities());
     private final Set<Origin> staying = new TreeSet<>(Set.of(PEER, OTHER));
     private final List<Effect> effects = new ArrayList<>();
-    private final LeaveCoordinator departure = new LeaveCoordinator(
-            stores,
-            staying::contains,
-            LIMIT,
-            () -> false,
-            since -> false,
-            () -> effects.add(new Effect.JoinChanged(null)));
+    private final Lifecycle lifecycle = new Lifecycle();
+    private final LeaveCoordinator departure = new LeaveCoordinator(lifecycle, stores, this, LIMIT);
+    private boolean linked;
+    private boolean seeking;
+    private int unreached;
     private Time now = new Time(0, 0);
 
     @Test
     void whoHoldsNothingAloneLeavesAtOnce() {
         stores.linkUp(PEER, now, effect -> {});
-        departure.leave(now);
+        begin(Phase.LEAVING);
         look(true);
         assertThat(effects).as("announced, and not confirmed yet").hasSize(1);
         departure.confirmed();
@@ -57,7 +58,7 @@ class LeaveCoordinatorTest {
     void theEndWaitsUntilAMemberThatStaysHasEverything() {
         stores.linkUp(PEER, now, effect -> {});
         write();
-        departure.leave(now);
+        begin(Phase.LEAVING);
         departure.confirmed();
         look(true);
         assertThat(questions()).containsExactly(PEER);
@@ -71,19 +72,19 @@ class LeaveCoordinatorTest {
     void aWriteAfterTheAnnouncementIsLeftToTheSecondHandover() {
         stores.linkUp(PEER, now, effect -> {});
         write();
-        departure.leave(now);
+        begin(Phase.LEAVING);
         departure.confirmed();
         look(true);
         write();
         hears(PEER, 1);
         look(true);
         assertThat(effects).last().isEqualTo(new Effect.LeaveConfirmed());
-        departure.handOver(now);
+        begin(Phase.HANDING_OVER);
         look(true);
         assertThat(effects).noneMatch(Effect.HandedOver.class::isInstance);
         hears(PEER, 2);
         look(true);
-        assertThat(effects).last().isEqualTo(new Effect.HandedOver(0));
+        assertThat(effects).last().isEqualTo(new Effect.HandedOver(0, 2, 0));
     }
 
     @Test
@@ -93,21 +94,23 @@ class LeaveCoordinatorTest {
         write();
         hears(PEER, 1);
         staying.remove(PEER);
-        departure.handOver(now);
+        begin(Phase.HANDING_OVER);
         look(true);
         assertThat(questions()).containsExactly(OTHER);
         staying.remove(OTHER);
         look(false);
-        assertThat(effects).last().isEqualTo(new Effect.HandedOver(1));
+        assertThat(effects).last().isEqualTo(new Effect.HandedOver(1, 0, 0));
     }
 
     @Test
     void whoHasNoLinkYetWaitsForOneBeforeItAnnouncesThatItGoes() {
         write();
-        departure.leave(now);
-        departure.advance(true, false, now, effects::add);
+        begin(Phase.LEAVING);
+        seeking = true;
+        look(false);
         assertThat(effects).isEmpty();
-        departure.advance(false, false, now, effects::add); // nobody is to be found any more
+        seeking = false;
+        look(false); // nobody is to be found any more
         assertThat(effects).hasSize(1);
     }
 
@@ -115,18 +118,31 @@ class LeaveCoordinatorTest {
     void aPeerThatNeverAnswersIsWaitedForUntilTheLimitAndNotAgain() {
         stores.linkUp(PEER, now, effect -> {});
         write();
-        departure.handOver(now);
+        begin(Phase.HANDING_OVER);
         look(true);
         pass(LIMIT.toMillis() - 1);
         look(true);
-        assertThat(effects).doesNotContain(new Effect.HandedOver(1));
+        assertThat(effects).doesNotContain(new Effect.HandedOver(1, 0, 0));
         pass(1);
         look(true);
-        assertThat(effects).last().isEqualTo(new Effect.HandedOver(1));
+        assertThat(effects).last().isEqualTo(new Effect.HandedOver(1, 0, 0));
         effects.clear();
-        departure.handOver(now);
+        begin(Phase.HANDING_OVER);
         look(true);
-        assertThat(effects).as("what was given up").containsExactly(new Effect.HandedOver(1));
+        assertThat(effects).as("what was given up").containsExactly(new Effect.HandedOver(1, 0, 0));
+    }
+
+    @Test
+    void aPublisherWaitsSixSecondsForAnUnreachableMemberAndReportsIt() {
+        unreached = 1;
+        begin(Phase.HANDING_OVER);
+        pass(5_999);
+        look(true);
+        assertThat(effects).isEmpty();
+
+        pass(1);
+        look(true);
+        assertThat(effects).containsExactly(new Effect.HandedOver(0, 0, 1));
     }
 
     private void write() {
@@ -139,7 +155,48 @@ class LeaveCoordinatorTest {
     }
 
     private void look(boolean linked) {
-        departure.advance(false, linked, now, effects::add);
+        this.linked = linked;
+        departure.advance(new Input.Tick(), now, effects::add);
+    }
+
+    private void begin(Phase phase) {
+        lifecycle.enter(phase);
+        departure.begin(Long.MAX_VALUE, now);
+    }
+
+    @Override
+    public boolean stays(Origin peer) {
+        return staying.contains(peer);
+    }
+
+    @Override
+    public boolean isLinked() {
+        return linked;
+    }
+
+    @Override
+    public boolean isSeeking() {
+        return seeking;
+    }
+
+    @Override
+    public boolean hasPublished() {
+        return true;
+    }
+
+    @Override
+    public boolean owesEarlyMessages() {
+        return false;
+    }
+
+    @Override
+    public int reconnect(long since) {
+        return unreached;
+    }
+
+    @Override
+    public void announce() {
+        effects.add(new Effect.JoinChanged(null));
     }
 
     private void pass(long millis) {

@@ -57,7 +57,10 @@ class DeadLetterShutdownTest {
         save(mails.deadLetters(), Duration.ofMillis(10));
         send(1_000);
 
-        assertThat(LogLines.of(SHUTDOWN_LOG, this::stop)).isEmpty();
+        assertThat(LogLines.of(SHUTDOWN_LOG, this::stop))
+                .singleElement()
+                .asString()
+                .endsWith("may be lost: 1000 sends that became dead letters");
         assertThat(saved).hasValue(1_000);
     }
 
@@ -86,7 +89,7 @@ class DeadLetterShutdownTest {
 
         List<String> lines = LogLines.of(SHUTDOWN_LOG, () -> assertThat(stop()).isLessThan(Duration.ofSeconds(3)));
 
-        assertThat(lines).singleElement().asString().contains("stopped with 99 dead letters not yet consumed");
+        assertThat(lines).singleElement().asString().contains("99 dead letters not yet consumed");
     }
 
     @Test

@@ -130,7 +130,7 @@ final class RollingRestart {
         leaving.forEach(node -> node.host().thread().schedule(() -> node.step(new Input.Leave())));
         for (CoreNode node : leaving) {
             await(node.life() + " has left", () -> left.contains(node));
-            node.host().thread().schedule(() -> node.step(new Input.HandOver()));
+            node.host().thread().schedule(() -> node.step(new Input.HandOver(Long.MAX_VALUE)));
             await(node.life() + " has handed over", () -> handedOver.containsKey(node));
             if (handedOver.get(node) > 0) {
                 throw context.failure(node.life() + " left " + handedOver.get(node) + " operations behind");

@@ -123,7 +123,6 @@ public final class CallCore {
             executor.drain(drain.handler(), drain.isImmediate());
             waits.add(new Wait(drain.id(), () -> executor.isDrained(drain.handler())));
         } else if (command instanceof CallCommand.Shutdown shutdown) {
-            leave();
             stoppingSince = step.now();
             long deadline = step.now() + shutdown.timeout();
             waits.add(new Wait(shutdown.id(), () -> isStopped(deadline)));
@@ -153,10 +152,6 @@ public final class CallCore {
             return true;
         }
         return requests.isIdle() && jobs.isIdle() && executor.isIdle() && sessions.isDrained();
-    }
-
-    public void join() {
-        directory.joined();
     }
 
     /** Stops serving other members. Running handlers continue, and this member can still make calls. */
@@ -356,7 +351,7 @@ public final class CallCore {
             List.copyOf(session.offers.values()).forEach(directory::remove);
             directory.memberChanged(session.peer.origin());
             requests.sessionEnded(session);
-            jobs.sessionEnded(session);
+            jobs.sessionEnded(session, cluster.hasLeft(session.peer.origin()));
             executor.sessionEnded(session);
         }
     }

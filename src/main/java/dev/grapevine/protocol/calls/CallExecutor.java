@@ -11,6 +11,7 @@ import dev.grapevine.protocol.frame.CallMessage.Status;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.RejectReason;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -61,9 +62,6 @@ final class CallExecutor {
 
     private long lastExecution;
 
-    /** Whether only this member's own calls are accepted. */
-    private boolean isLeaving;
-
     CallExecutor(SessionTable sessions, ClusterView cluster, CallStep step) {
         this.cluster = cluster;
         this.sessions = sessions;
@@ -72,7 +70,12 @@ final class CallExecutor {
 
     /** Returns the names that are offered to other members. */
     Set<CallName> offers() {
-        return isLeaving ? Set.of() : offered.keySet();
+        return isLeaving() ? Set.of() : offered.keySet();
+    }
+
+    /** Returns whether only this member's own calls are accepted. */
+    private boolean isLeaving() {
+        return cluster.lifecycle().hasReached(Phase.LEAVING);
     }
 
     boolean isIdle() {
@@ -90,14 +93,14 @@ final class CallExecutor {
         handlers.put(handler.id, handler);
         offered.put(handler.name, handler);
         Offer offer = new Offer(handler.name, handler.concurrency);
-        if (!isLeaving) {
+        if (!isLeaving()) {
             sessions.announce(offer);
         }
         return offer;
     }
 
     void established(Session session) {
-        if (!isLeaving) {
+        if (!isLeaving()) {
             offered.values().forEach(handler -> sessions.send(session, new Offer(handler.name, handler.concurrency)));
         }
     }
@@ -117,13 +120,10 @@ final class CallExecutor {
 
     /** Withdraws all offers from the other members, and returns their calls that have not started. */
     void leave() {
-        if (!isLeaving) {
-            isLeaving = true;
-            for (Handler handler : offered.values()) {
-                sessions.announce(new Offer(handler.name, 0));
-                handBack(handler, execution -> execution.session != sessions.local);
-                dirty.add(handler);
-            }
+        for (Handler handler : offered.values()) {
+            sessions.announce(new Offer(handler.name, 0));
+            handBack(handler, execution -> execution.session != sessions.local);
+            dirty.add(handler);
         }
     }
 
@@ -163,7 +163,7 @@ final class CallExecutor {
 
     void called(Session session, Call call) {
         session.usedAt = step.now();
-        Handler handler = isLeaving && !session.isLocal() ? null : offered.get(call.name());
+        Handler handler = isLeaving() && !session.isLocal() ? null : offered.get(call.name());
         if (session.executions.containsKey(call.id())) {
             step.reject(RejectReason.INVALID_RANGE, session, "a call with the id of an open call");
         } else if (!orphans.isEmpty() && resume(session, call)) {

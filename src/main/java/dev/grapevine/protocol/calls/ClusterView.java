@@ -2,10 +2,16 @@ package dev.grapevine.protocol.calls;
 
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.Lifecycle;
 import java.util.Map;
 
 /** The state of the other cores on which calls depend. */
 public interface ClusterView {
+
+    Lifecycle lifecycle();
+
+    /** Returns whether a member has announced its leave. */
+    boolean hasLeft(Origin member);
 
     /** Returns the present members by origin. */
     Map<Origin, Member> present();

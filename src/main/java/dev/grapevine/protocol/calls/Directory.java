@@ -5,6 +5,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.RejectReason;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -53,8 +54,6 @@ final class Directory {
     private final Set<CallName> stale = new LinkedHashSet<>();
 
     private Map<CallName, List<Origin>> index = Map.of();
-    private boolean hasJoined;
-    private boolean isLeaving;
     private boolean hasChanged;
 
     Directory(SessionTable sessions, ClusterView cluster, CallStep step, RandomGenerator random) {
@@ -64,26 +63,21 @@ final class Directory {
         this.random = random;
     }
 
-    void joined() {
-        hasJoined = true;
-    }
-
     boolean hasJoined() {
-        return hasJoined;
+        return cluster.lifecycle().hasReached(Phase.JOINED);
     }
 
     /** Uses this member's own handlers only for the names that no other member serves. */
     void leave() {
-        isLeaving = true;
         stale.addAll(sessions.local.offers.keySet());
     }
 
     /** Returns whether this member has heard from all members that it should, so that what it lacks does not exist. */
     boolean isComplete() {
-        return (hasJoined || isLeaving)
+        return hasJoined()
                 && !sessions.isAwaitingOffers()
                 && !cluster.isSeeking()
-                && (isLeaving || !cluster.isInInitialSync());
+                && (cluster.lifecycle().hasReached(Phase.LEAVING) || !cluster.isInInitialSync());
     }
 
     void offered(Session session, CallMessage.Offer offer) {
@@ -160,7 +154,7 @@ final class Directory {
                 members.add(member);
             }
         }
-        boolean skipsLocal = isLeaving && members.size() + entry.offers.size() > 1;
+        boolean skipsLocal = cluster.lifecycle().hasReached(Phase.LEAVING) && members.size() + entry.offers.size() > 1;
         entry.responders = entry.offers.stream()
                 .filter(responder -> !(skipsLocal && responder.session.isLocal()))
                 .toList();

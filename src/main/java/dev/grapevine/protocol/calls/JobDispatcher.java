@@ -276,11 +276,12 @@ final class JobDispatcher {
         return (long) (delay * (1 + random.nextDouble() / 4));
     }
 
-    void sessionEnded(Session session) {
+    /** A worker that dies after it has announced its leave was killed by its platform, not by its jobs. */
+    void sessionEnded(Session session, boolean hasLeft) {
         if (session.openCalls > 0) {
             for (OpenJob job : List.copyOf(open.values())) {
                 if (job.worker != null && job.worker.session == session) {
-                    failed(job, job.worker, Cause.RESPONDER_LOST, Bytes.EMPTY);
+                    failed(job, job.worker, hasLeft ? Cause.ABANDONED : Cause.RESPONDER_LOST, Bytes.EMPTY);
                 }
             }
         }

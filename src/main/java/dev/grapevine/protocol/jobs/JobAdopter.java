@@ -121,7 +121,9 @@ final class JobAdopter {
         }
         for (; budget > 0 && !lane.due.isEmpty(); budget--) {
             JobEntry entry = lane.due.first();
-            if (entry.state.isRunning()) {
+            if (entry.state.isRunning() && owner.releasedAt != null) {
+                retries.interrupted(entry, entry.state.attempts() + 1);
+            } else if (entry.state.isRunning()) {
                 retries.crashed(entry, entry.state.attempts() + 1);
             } else if (mayHaveRun(entry, lane)) {
                 lane.suspected++;

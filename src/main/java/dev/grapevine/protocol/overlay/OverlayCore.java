@@ -353,11 +353,11 @@ public final class OverlayCore {
      * Dials the members of a full mesh that may be behind a partition, dead ones too, with a short backoff.
      *
      * @param since when the attempt began; a member that has rejected a dial since then is given up
-     * @return whether any may still answer
+     * @return how many may still answer
      */
-    public boolean reconnect(long since, Time now, Effects out) {
+    public int reconnect(long since, Time now, Effects out) {
         List<DialTarget> candidates = targets.select(target -> !view.isActive()
-                && (target.member != null || lost.isAt(target.address))
+                && (target.member != null ? !links.isLinked(target.member) : lost.isAt(target.address))
                 && !target.self
                 && (!target.rejected || target.failedAt - since < 0));
         for (DialTarget target : candidates) {
@@ -365,7 +365,7 @@ public final class OverlayCore {
             target.notBefore = soon - target.notBefore < 0 ? soon : target.notBefore;
         }
         step(now, out);
-        return !candidates.isEmpty();
+        return candidates.size();
     }
 
     private boolean isUnreached(DialTarget target) {

@@ -101,6 +101,6 @@ public sealed interface CallCommand {
      */
     record Emit(long execution, CallMessage.Status status, Bytes payload) implements CallCommand {}
 
-    /** Withdraws all offers from the peers, and completes when all calls have ended, if necessary by force. */
+    /** Completes when all calls of a member that has left have ended, if necessary by force. */
     record Shutdown(long id, long timeout) implements CallCommand {}
 }

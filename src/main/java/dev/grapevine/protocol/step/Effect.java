@@ -201,8 +201,10 @@ public sealed interface Effect {
      * Completes an {@link Input.HandOver}.
      *
      * @param left the number of operations that no remaining member is known to have
+     * @param transferred the number of operations that remaining members have confirmed since the leave
+     * @param unreached the number of members that may be alive, and lack published messages
      */
-    record HandedOver(long left) implements OfStore {}
+    record HandedOver(long left, long transferred, int unreached) implements OfStore {}
 
     /**
      * Long work was split into steps and more remains. Answered by {@link Input.Proceed} once other tasks on the event

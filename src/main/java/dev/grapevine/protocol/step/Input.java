@@ -253,9 +253,9 @@ public sealed interface Input {
 
     /**
      * Waits until the remaining members have the writes that only this member holds. Always completed by
-     * {@link Effect.HandedOver} within the hand-over timeout.
+     * {@link Effect.HandedOver} within the hand-over timeout and the given limit.
      */
-    record HandOver() implements OfStore {}
+    record HandOver(long maxNanos) implements OfStore {}
 
     /**
      * Restores the stored state, and has all later changes reported as {@link Effect.Journaled}. Precedes every other

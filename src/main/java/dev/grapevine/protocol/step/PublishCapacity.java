@@ -49,7 +49,7 @@ public interface PublishCapacity {
     @Nullable String exhaustedPattern(PublishFlow flow);
 
     /**
-     * Returns whether no responsive peer may still need messages that it was not sent because it had muted their stream,
+     * Returns whether no responsive peer may still need messages that it missed or had muted,
      * or is still fetching a recent large message, which may have been accepted during the stop.
      *
      * @param nanos the current {@link Time#nanos()}

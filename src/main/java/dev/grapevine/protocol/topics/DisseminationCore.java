@@ -234,6 +234,10 @@ public final class DisseminationCore implements PublishCapacity {
         return joinGuard.isWaiting();
     }
 
+    public boolean hasPublished() {
+        return !local.streams().isEmpty();
+    }
+
     /** Applies the demand of local subscribers to all publishers of a stream, this member included. */
     public void demandChanged(Input.DemandChanged change, Time now, Effects out) {
         // First, because credit answers a probe, which must not overtake the request to resume.
@@ -614,7 +618,7 @@ public final class DisseminationCore implements PublishCapacity {
 
     @Override
     public boolean isCaughtUp(long nanos) {
-        return local.interest().isCaughtUp(nanos) && !local.isFetchingRecent(nanos);
+        return local.interest().isCaughtUp(nanos) && !local.isFetchingRecent(nanos) && !local.isRepairing(nanos);
     }
 
     /**

@@ -8,6 +8,7 @@ import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
@@ -68,6 +69,7 @@ public final class CallRuntime {
      * @param node supplies the prefix of the node's log lines
      */
     public CallRuntime(
+            Lifecycle lifecycle,
             CommandQueue commands,
             Scheduler threads,
             LongSupplier nanos,
@@ -85,7 +87,7 @@ public final class CallRuntime {
                 node,
                 maxPayloadBytes,
                 new ConcurrentHashMap<>());
-        this.handlers = new LocalHandlers(context, threads);
+        this.handlers = new LocalHandlers(lifecycle, context, threads);
         this.usage = new JobUsage(SystemEnvironment.maxJobBytes(), budget, observer);
     }
 
@@ -237,20 +239,9 @@ public final class CallRuntime {
         };
     }
 
-    /** Refuses new calls, and completes on the event loop when the open ones have ended or the timeout has passed. */
-    public Mono<Void> drain(Duration timeout) {
-        return Mono.defer(() -> {
-            JobLoop loop = jobs;
-            return loop == null ? drainCalls(timeout) : Mono.when(loop.drain(timeout), drainCalls(timeout));
-        });
-    }
-
-    /** Releases this member's enqueued jobs after the drain, and refuses further ones. */
-    public Mono<Void> finish() {
-        return Mono.defer(() -> {
-            JobLoop loop = jobs;
-            return loop == null ? Mono.empty() : loop.finish();
-        });
+    /** Returns the enqueued jobs of a bound node. */
+    public JobLoop jobs() {
+        return Objects.requireNonNull(jobs);
     }
 
     /** Sets whether topic subscribers are draining their backlog, for which a stopping node still accepts calls. */
@@ -258,12 +249,11 @@ public final class CallRuntime {
         handlers.setDrainingSubscribers(draining);
     }
 
-    private Mono<Void> drainCalls(Duration timeout) {
+    /** Completes on the event loop when the open calls have ended, or have been cancelled at the timeout. */
+    public Mono<Void> drain(Duration timeout) {
         return Mono.create(sink -> {
-            handlers.beginStop();
-            JobLoop loop = jobs;
             // A member that has opened no queue still makes calls for the jobs that it has adopted.
-            if (!isActive.get() && (loop == null || loop.isUnused())) {
+            if (!isActive.get() && jobs().isUnused()) {
                 sink.success();
                 return;
             }
@@ -287,6 +277,18 @@ public final class CallRuntime {
     /** Returns whether, after {@link #close}, a subscriber is still making progress with its dead letters. */
     public boolean isDeliveringDeadLetters() {
         return context.deadLetters().isBusy();
+    }
+
+    /** Returns how many handlers the shutdown has interrupted. */
+    public int interruptedHandlers() {
+        return handlers.interrupted();
+    }
+
+    /** Returns how many jobs of {@code send} have become dead letters. */
+    public long givenUpSends() {
+        return List.copyOf(queues.values()).stream()
+                .mapToLong(queue -> queue.log.total())
+                .sum();
     }
 
     /** Returns the number of dead letters that subscribers have yet to take. */

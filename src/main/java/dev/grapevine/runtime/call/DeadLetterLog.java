@@ -39,6 +39,10 @@ final class DeadLetterLog {
         }
     }
 
+    synchronized long total() {
+        return total;
+    }
+
     synchronized void close() {
         isClosed = true;
         flush();

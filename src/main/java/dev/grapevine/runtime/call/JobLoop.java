@@ -16,7 +16,6 @@ import dev.grapevine.request.CallOutcome;
 import dev.grapevine.request.RemoteFailureException;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.support.StoppedErrors;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,7 +28,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -44,18 +42,13 @@ import reactor.core.scheduler.Scheduler;
  * Runs a bound node's {@link JobCore} in turns on the event loop, between the steps of the node's own core. A node
  * without enqueued jobs takes no turns. Confined to the event loop, except for the methods that return a {@code Mono}.
  */
-final class JobLoop {
+public final class JobLoop {
 
     private static final int COMMANDS_PER_TURN = 2_048;
     private static final int MAX_BULKS = 64;
 
     /** Jobs are written while no more than this waits for its second copy, so that they do not overflow the links. */
     private static final long MAX_UNCOPIED_BYTES = 8 << 20;
-
-    /** How long a stop waits for the last jobs to be copied. */
-    private static final Duration COPY_LIMIT = Duration.ofSeconds(3);
-
-    private static final Duration DRAIN_CHECK = Duration.ofMillis(10);
 
     /**
      * A caller's use of the core.
@@ -103,7 +96,6 @@ final class JobLoop {
     private boolean isWriting;
     private volatile boolean isActive;
     private volatile boolean isFinishDue;
-    private volatile Duration remainingDrain = Duration.ZERO;
     private @Nullable Disposable timer;
     private long timerAt;
     private volatile boolean isClosed;
@@ -317,54 +309,37 @@ final class JobLoop {
         }
     }
 
-    /** Completes when this member's attempts have ended, or at the timeout. Subscribe once the node is stopping. */
-    Mono<Void> drain(Duration timeout) {
-        return Mono.defer(() -> {
-            remainingDrain = timeout;
-            return awaitIdle();
-        });
+    /** Takes a turn, and returns whether this member's attempts have ended. */
+    public boolean isIdle() {
+        return isUnused() || (settle() && core.isIdle());
     }
 
-    private Mono<Void> awaitIdle() {
-        return isUnused() || remainingDrain.isNegative()
-                ? Mono.empty()
-                : until(remainingDrain, core::isIdle)
-                        .thenReturn(true)
-                        .elapsed(eventLoop)
-                        .doOnNext(spent -> remainingDrain = remainingDrain.minusMillis(spent.getT1()))
-                        .then();
+    /** Releases all of this member's jobs in the next turn. */
+    public void release() {
+        isFinishDue = true;
     }
 
-    /**
-     * Releases this member's jobs, waits for the last ones to be copied, and refuses further calls. Those that were
-     * enqueued since the drain get what is left of its time.
-     */
-    Mono<Void> finish() {
-        return Mono.defer(this::awaitIdle).then(Mono.defer(() -> {
-            if (isUnused()) {
-                isClosed = true;
-                return Mono.empty();
-            }
-            isFinishDue = true;
-            return until(COPY_LIMIT, () -> !isFinishDue && copies.isIdle()).doOnSuccess(none -> {
-                if (!core.canHandOver()) {
-                    reporter.lost(usage.all());
-                }
-                close();
-            });
-        }));
+    /** Takes a turn, and returns whether the jobs are released and the last ones copied. */
+    public boolean isReleased() {
+        return isUnused() || (settle() && !isFinishDue && copies.isIdle());
+    }
+
+    /** Refuses further calls, and returns whether the jobs survive this member. */
+    public boolean finish() {
+        if (!core.canHandOver()) {
+            reporter.lost(usage.all());
+        }
+        close();
+        return core.canHandOver();
     }
 
     boolean isUnused() {
         return !isActive && !isScheduled.get();
     }
 
-    private Mono<Void> until(Duration timeout, BooleanSupplier isOver) {
-        return Flux.interval(Duration.ZERO, DRAIN_CHECK, eventLoop)
-                .doOnNext(check -> turn())
-                .takeUntil(check -> events.isEmpty() && isOver.getAsBoolean())
-                .take(Duration.ofNanos(CallContext.toNanos(timeout)), eventLoop)
-                .then();
+    private boolean settle() {
+        turn();
+        return events.isEmpty();
     }
 
     void close() {

@@ -6,6 +6,8 @@ import dev.grapevine.protocol.calls.CallCore;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.protocol.step.Lifecycle;
+import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Serving;
 import dev.grapevine.runtime.UserThreads;
@@ -32,6 +34,7 @@ final class LocalHandlers {
     /** The limit of threads that one handler can block, so that it does not starve the others. */
     private static final int MAX_THREADS = RequestService.DEFAULT_CONCURRENCY;
 
+    private final Lifecycle lifecycle;
     private final CallContext context;
     private final CallGateway gateway;
     private final Scheduler threads;
@@ -47,10 +50,11 @@ final class LocalHandlers {
     /** The last invocation that began before the stop did. */
     private volatile long lastBeforeStop;
 
-    private volatile boolean isStopping;
+    private final Set<Long> interrupted = ConcurrentHashMap.newKeySet();
     private volatile boolean drainsSubscribers;
 
-    LocalHandlers(CallContext context, Scheduler threads) {
+    LocalHandlers(Lifecycle lifecycle, CallContext context, Scheduler threads) {
+        this.lifecycle = lifecycle;
         this.context = context;
         this.gateway = context.gateway();
         this.threads = threads;
@@ -97,7 +101,7 @@ final class LocalHandlers {
     /** Holds the lock while it submits, so that the core sees the handlers of a name in the order of their registration. */
     private synchronized void register(Registration registration, @Nullable MonoSink<Serving> sink) {
         CallName name = registration.name;
-        if (isStopping) {
+        if (lifecycle.hasReached(Phase.DRAINING)) {
             throw StoppedErrors.create();
         } else if (offered.containsKey(name)) {
             throw new IllegalStateException("This node already has a handler for " + name
@@ -123,7 +127,7 @@ final class LocalHandlers {
         Registration registration = Objects.requireNonNull(registrations.get(execute.handler()));
         Invocation invocation = new Invocation(context, registration, execute, threads instanceof UserThreads);
         invocations.put(execute.execution(), invocation);
-        if (!isStopping) {
+        if (!lifecycle.hasReached(Phase.DRAINING)) {
             lastBeforeStop = execute.execution();
         }
         if (registration.limiter.admit(invocation)) {
@@ -157,11 +161,14 @@ final class LocalHandlers {
         Invocation invocation = invocations.get(execution);
         if (invocation != null) {
             gateway.signals.add(invocation::interrupt);
+            if (lifecycle.hasReached(Phase.DRAINING)) {
+                interrupted.add(execution);
+            }
         }
     }
 
-    void beginStop() {
-        isStopping = true;
+    int interrupted() {
+        return interrupted.size();
     }
 
     void setDrainingSubscribers(boolean draining) {
@@ -176,7 +183,7 @@ final class LocalHandlers {
      * @throws IllegalStateException if the call is refused
      */
     void checkAccepting(ContextView subscriber) {
-        if (isStopping
+        if (lifecycle.hasReached(Phase.DRAINING)
                 && (gateway.isClosed()
                         || !(drainsSubscribers
                                 || Invocation.current(subscriber) != null
@@ -186,7 +193,6 @@ final class LocalHandlers {
     }
 
     void close() {
-        beginStop();
         Set<Long> executions = new TreeSet<>(invocations.keySet());
         executions.forEach(this::recall);
         executions.forEach(this::interrupt);

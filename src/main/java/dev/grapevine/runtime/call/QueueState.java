@@ -30,7 +30,7 @@ final class QueueState<T> {
     private final AtomicLong jobs = new AtomicLong();
     private final AtomicLong bytes = new AtomicLong();
     private final Runnable onChange = this::changed;
-    private final DeadLetterLog log;
+    final DeadLetterLog log;
 
     /** The sources of {@code sendAll}. Guarded by this object. */
     private final Set<JobSource<T>> sources = new LinkedHashSet<>();

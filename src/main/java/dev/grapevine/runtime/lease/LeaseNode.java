@@ -2,6 +2,7 @@ package dev.grapevine.runtime.lease;
 
 import dev.grapevine.codec.Codec;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.ReplicatedMap;
@@ -28,6 +29,8 @@ public interface LeaseNode {
 
     /** Returns the threads for user code, which may block. */
     Scheduler threads();
+
+    Lifecycle lifecycle();
 
     Time now();
 

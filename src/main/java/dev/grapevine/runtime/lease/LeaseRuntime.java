@@ -4,6 +4,7 @@ import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.lease.LeaseUnavailableException;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.runtime.lease.Rivals.Entry;
 import java.time.Duration;
@@ -36,10 +37,6 @@ public final class LeaseRuntime {
     static final int MAX_REQUESTS = 16_384;
 
     private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(10);
-    private static final Duration DRAIN_CHECK = Duration.ofMillis(10);
-
-    /** How long a stop waits for cancelled work and its release. */
-    private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
 
     private static final String STOPPING = "the node is stopping";
 
@@ -49,8 +46,6 @@ public final class LeaseRuntime {
     private final Sinks.Empty<Void> resigned = Sinks.empty();
     private final Sinks.Empty<Void> stopped = Sinks.empty();
     private volatile @Nullable ClaimTable table;
-    private volatile boolean hasResigned;
-    private volatile boolean isClosed;
     private boolean hasLeftPeers;
 
     public LeaseRuntime(LeaseNode node) {
@@ -84,7 +79,7 @@ public final class LeaseRuntime {
                 .takeUntilOther(stopped.asMono())
                 .onBackpressureLatest()
                 .publishOn(node.threads(), 1)
-                .onErrorComplete(error -> isClosed);
+                .onErrorComplete(error -> isClosed());
     }
 
     /** Completes on a user thread after a delay, or as soon as the node has stopped. */
@@ -111,14 +106,14 @@ public final class LeaseRuntime {
 
     private void submit(LeaseRequest request) {
         if (node.eventLoop() == null) {
-            throw unavailable(request, isClosed ? STOPPING : "the node has not started");
+            throw unavailable(request, isClosed() ? STOPPING : "the node has not started");
         }
         if (requests.size() >= MAX_REQUESTS) {
             throw unavailable(request, "this member already holds or waits for " + MAX_REQUESTS + " leases");
         }
         requests.add(request);
         Runnable add = () -> {
-            if (isClosed) {
+            if (isClosed()) {
                 request.refuse(unavailable(request, STOPPING));
             } else if (request.timer.isDisposed()) {
                 requests.remove(request); // its cancellation has overtaken it
@@ -129,7 +124,7 @@ public final class LeaseRuntime {
                         .add(request);
             }
         };
-        if (isClosed || !onEventLoop(add)) {
+        if (isClosed() || !onEventLoop(add)) {
             throw unavailable(request, STOPPING);
         }
     }
@@ -245,23 +240,17 @@ public final class LeaseRuntime {
     }
 
     boolean hasResigned() {
-        return hasResigned;
+        return node.lifecycle().hasReached(Phase.LEAVING);
     }
 
     boolean isClosed() {
-        return isClosed;
+        return node.lifecycle().hasReached(Phase.HANDING_OVER);
     }
 
-    /** Ends the leaders' terms and the schedules. Other leases serve the calls that are still in flight. */
-    public void resign() {
-        hasResigned = true;
-        resigned.tryEmitEmpty();
-    }
-
-    /** Resigns. Called on the event loop, just before the node leaves. */
+    /** Ends the leaders' terms and the schedules; other leases serve the calls in flight. Runs on the event loop. */
     public void leave() {
         hasLeftPeers = node.members().size() > 1;
-        resign();
+        resigned.tryEmitEmpty();
     }
 
     /** Members that have left do not ask each other, so when none remains, only the last one may acquire. */
@@ -269,38 +258,21 @@ public final class LeaseRuntime {
         return hasLeftPeers && node.members().isEmpty();
     }
 
-    /** Resigns, and waits until no lease is held or awaited, or for the timeout. */
-    public Mono<Void> drain(Duration timeout) {
-        return Mono.defer(() -> {
-            resign();
-            return requests.isEmpty()
-                    ? Mono.empty()
-                    : Flux.interval(DRAIN_CHECK, eventLoop())
-                            .takeUntil(check -> requests.isEmpty()
-                                    || DRAIN_CHECK.multipliedBy(check + 1).compareTo(timeout) >= 0)
-                            .then();
-        });
+    /** Returns whether no lease is held or awaited. */
+    public boolean isIdle() {
+        return requests.isEmpty();
     }
 
-    /** Cancels the remaining work, and waits briefly for the releases, so that the leases need not expire. */
-    public Mono<Void> close() {
-        return Mono.defer(() -> {
-            isClosed = true;
-            if (!requests.isEmpty()) {
-                onEventLoop(this::abort);
-            }
-            return drain(CLOSE_LIMIT);
-        });
-    }
-
-    private void abort() {
+    /** Cancels the remaining calls, and returns their number. Runs on the event loop. */
+    public int abort() {
+        int open = requests.size();
         contenders.values().forEach(contender -> contender.abort(STOPPING));
+        return open;
     }
 
     /** Ends everything. Runs on the event loop, unless the node was never bound. */
     public void stop() {
-        isClosed = true;
-        resign();
+        resigned.tryEmitEmpty();
         abort();
         if (!requests.isEmpty()) {
             log.warn(

@@ -69,7 +69,7 @@ final class AntiEntropyPipeline {
             if (over.left() > 0) {
                 observer.leftBehind(over.left());
             }
-            views.handedOver(over.left());
+            views.handedOver(over);
         } else {
             throw Step.unhandled(effect);
         }

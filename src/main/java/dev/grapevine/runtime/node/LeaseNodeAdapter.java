@@ -3,6 +3,7 @@ package dev.grapevine.runtime.node;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.ReplicatedMap;
@@ -46,6 +47,11 @@ public record LeaseNodeAdapter(NodeComponents node, DataTypeFactory dataTypes, S
     @Override
     public Scheduler threads() {
         return node.calls().threads();
+    }
+
+    @Override
+    public Lifecycle lifecycle() {
+        return node.status().lifecycle();
     }
 
     @Override

@@ -15,6 +15,7 @@ import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.transport.Endpoint;
 import dev.grapevine.transport.Transport;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -54,11 +55,13 @@ public final class NodeBinder {
                 .bind(config.bind(), node.handshake())
                 .publishOn(transport.scheduler())
                 .flatMap(endpoint -> checkTls(endpoint)
-                        .then(node.storage().load(transport.scheduler(), self::newOrigin, status::isStopRequested))
+                        .then(node.storage().load(transport.scheduler(), self::newOrigin, status::isLeaving))
                         .then(Mono.fromCallable(() -> begin(transport, endpoint)))
                         .onErrorResume(error -> endpoint.close().then(Mono.error(error))))
                 .onErrorResume(error -> node.storage()
-                        .close(transport.scheduler())
+                        .close(
+                                transport.scheduler(),
+                                Duration.ofNanos(config.shutdown().total()))
                         .then(Mono.defer(transport::dispose))
                         .then(Mono.error(error)));
     }

@@ -61,9 +61,10 @@ public record NodeComponents(
         NodeStorage storage = new NodeStorage(config.disk(), config.sync(), config.cluster(), environment, observer);
         Ingress ingress = new Ingress(MAX_CALLS, MAX_CALL_BYTES, commands, config.settings(), environment, storage);
         StateBudget budget = budget(config, views.stores().catalog(), ingress, observer);
+        NodeStatus status = new NodeStatus(environment.lifecycle());
         return new NodeComponents(
                 config,
-                new NodeStatus(environment.lifecycle()),
+                status,
                 new LocalMember(config),
                 observer,
                 new NodeHandshake(config.cluster(), observer, log.refusals()),
@@ -77,6 +78,7 @@ public record NodeComponents(
                 budget,
                 new HandleRegistry(views, ingress, budget, replays, acknowledgements, backlog, environment, observer),
                 new CallRuntime(
+                        status.lifecycle(),
                         commands,
                         callThreads(config),
                         environment.nanos(),

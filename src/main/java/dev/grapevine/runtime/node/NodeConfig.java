@@ -10,7 +10,6 @@ import dev.grapevine.runtime.Environment;
 import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.SyncPolicy;
 import dev.grapevine.transport.Transport;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -30,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param epoch the epoch of this start, or null to use the wall clock
  * @param backlogBytes the budget of the subscriber backlog
  * @param stateBudget the budget of all stores and enqueued jobs, in bytes
- * @param drainTimeout how long a stop waits for requests, jobs, topic subscribers and work under leases
+ * @param shutdown the time limits of a stop
  * @param disk where the stores are persisted, or null to hold them only in memory
  * @param transport creates the transport when the node binds
  * @param requiresTls whether the bind fails if the transport has no TLS
@@ -54,7 +53,7 @@ public record NodeConfig(
         NodeSettings settings,
         long backlogBytes,
         long stateBudget,
-        Duration drainTimeout,
+        ShutdownTimeouts shutdown,
         @Nullable Disk disk,
         SyncPolicy sync,
         Supplier<Transport> transport,

@@ -250,9 +250,9 @@ final class NodeLog {
 
     /**
      * Logs the writes that the final hand-over left behind. That is expected of a node that was alone, and no loss if it
-     * has storage, so these get no warning.
+     * has storage, so these get no warning. Returns whether it has warned.
      */
-    void leftBehind(long operations, boolean isStored) {
+    boolean leftBehind(long operations, boolean isStored) {
         if (operations > 0 && isStored) {
             log.info(
                     "{}: stopping without a remaining member that has confirmed the state; it is kept in storage",
@@ -270,6 +270,7 @@ final class NodeLog {
                     node,
                     operations);
         }
+        return operations > 0 && !isStored && !alone;
     }
 
     private static List<MemberId> ids(NodeHealth health) {

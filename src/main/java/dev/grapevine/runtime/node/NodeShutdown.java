@@ -1,18 +1,24 @@
 package dev.grapevine.runtime.node;
 
-import dev.grapevine.observe.NodeState;
+import dev.grapevine.internal.StopHook;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Lifecycle;
+import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.runtime.SimulatedScheduler;
 import dev.grapevine.runtime.UserThreads;
+import dev.grapevine.runtime.call.CallRuntime;
 import dev.grapevine.runtime.lease.LeaseRuntime;
+import dev.grapevine.runtime.link.PeerLinks;
+import dev.grapevine.runtime.node.ShutdownTimeouts.Cutoff;
 import dev.grapevine.runtime.topic.SubscriberDrain;
-import dev.grapevine.runtime.topic.TopicViews;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,121 +28,89 @@ import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
-/** Drains a node and releases its resources, after a stop or a failure. */
+/**
+ * The steps of a shutdown: leave, drain, hand over and close. Each runs once, after those before it. They share one
+ * deadline, whose clock stands still between two steps, while the application stops its other parts.
+ */
 public final class NodeShutdown {
 
     private static final Logger log = LoggerFactory.getLogger(NodeShutdown.class);
-    private static final Duration USERS_GRACE = Duration.ofSeconds(2);
-    private static final Duration DRAIN_CHECK = Duration.ofMillis(10);
-    private static final Duration DRAIN_LIMIT = Duration.ofSeconds(1);
 
-    /**
-     * The limit for peers to fetch large or skipped messages. Stalled peers are not awaited; see
-     * {@link dev.grapevine.protocol.step.PublishCapacity#isLargeFetched}.
-     */
-    private static final Duration FETCH_LIMIT = Duration.ofSeconds(10);
+    private static final Duration POLL = Duration.ofMillis(10);
+
+    /** Keep a frozen peer or a stuck handler from using up a deadline that is still far away. */
+    private static final Duration FLUSH_LIMIT = Duration.ofSeconds(1);
+
+    private static final Duration USERS_LIMIT = Duration.ofSeconds(2);
+    private static final Duration RELEASE_LIMIT = Duration.ofSeconds(3);
+    private static final Duration TRANSFER_LIMIT = Duration.ofSeconds(10);
 
     private final NodeComponents node;
     private final NodeStatus status;
-    private final JoinLeaveCoordinator joinLeave;
+    private final Lifecycle lifecycle;
+    private final CallRuntime calls;
     private final LeaseRuntime leases;
-    private final Mono<Void> workDrained = Mono.defer(this::drainWork).cache();
-    private final Mono<Void> stopped = Mono.defer(this::stopNow).cache();
-    private final Mono<Void> closed = Mono.defer(this::closeNow).cache();
+    private final ShutdownTimeouts timeouts;
+    private final ShutdownSummary summary = new ShutdownSummary();
     private final Sinks.Empty<Void> linksClosed = Sinks.empty();
+
+    private final Mono<Void> left = step(this::announce);
+    private final Mono<Void> drained = left.then(step(this::drainWork));
+    private final Mono<Void> handedOver = drained.then(step(this::handOver));
+    private final Mono<Void> closed = Mono.defer(this::close).cache();
+    private final Mono<Void> stopped = Mono.defer(this::stopNow).cache();
+
+    /** The time that the completed steps took, and when the shutdown would have begun without pauses between them. */
+    private volatile long spent;
+
+    private volatile long origin;
+
+    private long drainEnd;
+    private long earlierDeadLetters;
+    private volatile Mono<Void> hook = Mono.empty();
 
     /** Whether code on a user thread has subscribed to the stop, so that a topic handler may be waiting for it. */
     private volatile boolean isAwaitedByUser;
 
-    public NodeShutdown(NodeComponents node, JoinLeaveCoordinator joinLeave, LeaseRuntime leases) {
-        this.leases = leases;
+    public NodeShutdown(NodeComponents node, LeaseRuntime leases) {
         this.node = node;
         this.status = node.status();
-        this.joinLeave = joinLeave;
+        this.lifecycle = status.lifecycle();
+        this.calls = node.calls();
+        this.leases = leases;
+        this.timeouts = node.config().shutdown();
     }
 
-    /**
-     * Leaves the cluster if necessary and releases all resources; idempotent. A caller on one of the node's user
-     * threads may block there, so its result completes before those threads are disposed.
-     */
+    public Mono<Void> leave() {
+        return ifBound(Mono.defer(() -> lifecycle.hasReached(Phase.JOINED) ? left : Mono.empty()));
+    }
+
+    public Mono<Void> drain() {
+        return ifBound(drained);
+    }
+
+    private Mono<Void> ifBound(Mono<Void> steps) {
+        return Mono.defer(() -> status.bound() == null ? Mono.<Void>empty() : status.onEventLoop(bound -> steps))
+                .onErrorComplete(error -> lifecycle.hasReached(Phase.STOPPED));
+    }
+
+    /** A caller on one of the node's user threads may block there, so it is signalled before they are disposed. */
     public Mono<Void> stop() {
         return Mono.deferContextual(subscriber -> {
-            boolean isOwnThread = isOnUsersThread();
+            subscriber.<StopHook>getOrEmpty(StopHook.class).ifPresent(given -> hook = given.work());
+            boolean isOwnThread = node.config().ownsThreads()
+                    && node.userThreads().stream()
+                            .anyMatch(scheduler -> scheduler instanceof UserThreads users && users.isCurrent());
             // The drain would wait for a handler that waits for it.
             if (isOwnThread && !NodeCloser.forbidWaiting(subscriber)) {
                 isAwaitedByUser = true;
             } else if (node.config().environment().lifecycle() instanceof SimulatedScheduler) {
                 NodeCloser.forbidWaiting(subscriber);
             }
-            return isOwnThread ? stopWithoutAwaitingThreads() : stopped;
+            return isOwnThread
+                    ? onDedicatedThread(Mono.firstWithSignal(stopped, linksClosed.asMono())::publishOn)
+                    : stopped;
         });
-    }
-
-    /** Leaves the cluster and drains the requests, jobs and subscribers ahead of the stop; idempotent. */
-    public Mono<Void> drain() {
-        return Mono.defer(() -> status.bound() == null
-                ? Mono.empty()
-                : joinLeave.leave().then(workDrained).takeUntilOther(status.stopping()));
-    }
-
-    private Mono<Void> drainWork() {
-        BoundResources bound = status.bound();
-        if (bound == null || status.state() == NodeState.STOPPED) {
-            return Mono.empty();
-        }
-        Duration timeout = node.config().drainTimeout();
-        LongSupplier nanos = node.config().environment().nanos();
-        long began = nanos.getAsLong();
-        Supplier<Duration> remaining =
-                () -> Collections.max(List.of(Duration.ZERO, timeout.minusNanos(nanos.getAsLong() - began)));
-        Mono<Void> subscribers = Mono.defer(() -> drainSubscribers(bound.scheduler(), remaining));
-        Mono<Void> leased = Mono.defer(() -> leases.drain(remaining.get())); // last, because handlers take leases
-        leases.resign();
-        return node.calls().drain(timeout).then(subscribers).then(leased).doOnSuccess(none -> {
-            if (!timeout.isZero() && remaining.get().isZero()) {
-                log.warn(
-                        "{}: the drain ended at its timeout of {} ms. Running responders, workers and work under"
-                                + " leases are cancelled, and jobs may run again; check for a handler or subscriber that"
-                                + " is slow or waits for this stop",
-                        node.log().node(),
-                        timeout.toMillis());
-            }
-        });
-    }
-
-    /**
-     * Waits for the backlog of the topic subscribers, and then for the calls that they made. Leaves first, so that the
-     * backlog has everything that was published while the others listed this member.
-     */
-    private Mono<Void> drainSubscribers(Scheduler eventLoop, Supplier<Duration> remaining) {
-        TopicViews topics = node.views().topics();
-        LongSupplier nanos = node.config().environment().nanos();
-        // Checked on the event loop, after the messages that were published before the stop.
-        return Mono.fromSupplier(() -> !isAwaitedByUser && SubscriberDrain.isNeeded(topics))
-                .subscribeOn(eventLoop)
-                .filter(isNeeded -> isNeeded)
-                .doOnNext(isNeeded -> node.calls().setDrainingSubscribers(true))
-                .delayUntil(isNeeded -> joinLeave.leaveNow())
-                .flatMap(isNeeded -> Mono.fromSupplier(() -> new SubscriberDrain(topics, nanos.getAsLong()))
-                        .subscribeOn(eventLoop))
-                .flatMap(drain -> Flux.interval(Duration.ZERO, DRAIN_CHECK, eventLoop)
-                        .map(check -> remaining.get())
-                        .filter(time -> time.isZero() || isAwaitedByUser || drain.isDone(nanos.getAsLong()))
-                        .next())
-                .doOnTerminate(() -> node.calls().setDrainingSubscribers(false))
-                .onErrorComplete(RejectedExecutionException.class)
-                .flatMap(node.calls()::drain);
-    }
-
-    private boolean isOnUsersThread() {
-        return node.config().ownsThreads()
-                && node.userThreads().stream()
-                        .anyMatch(scheduler -> scheduler instanceof UserThreads users && users.isCurrent());
-    }
-
-    private Mono<Void> stopWithoutAwaitingThreads() {
-        return onDedicatedThread(
-                thread -> Mono.firstWithSignal(stopped, linksClosed.asMono()).publishOn(thread));
     }
 
     /** Logs a failure of the node's loop and returns a Mono that releases all resources. */
@@ -144,97 +118,273 @@ public final class NodeShutdown {
         node.ingress().ending();
         node.storage().coreFailed(error);
         log.error(
-                "{}: stopping after an internal error. This is a bug in Grapevine; please report it", cluster(), error);
+                "{}: stopping after an internal error. This is a bug in Grapevine; please report it",
+                node.config().cluster(),
+                error);
         return closed;
     }
 
     private Mono<Void> stopNow() {
-        BoundResources bound = status.requestStop();
         node.ingress().ending();
-        if (bound == null) {
-            logged("end the leases", leases::stop);
-            logged("end pending calls", node.ingress()::close);
-            logged("end requests and jobs", node.calls()::close);
-            logged("complete the streams", node.views()::complete);
-            // A bind in flight notices the stop and releases its port.
-            return status.bindInFlight()
-                    .then()
-                    .onErrorComplete()
-                    .then(node.config().ownsThreads() ? onDedicatedThread(this::deadLettersHandled) : Mono.empty())
-                    .then(releaseThreads(Mono.empty()));
+        if (status.requestStop()) {
+            return logged("hand over", handedOver).then(closed);
         }
-        // Polled on the event loop, because a subscriber may be holding the delivery threads.
-        Mono<Void> drained =
-                awaited(bound.scheduler(), DRAIN_LIMIT, () -> bound.links().isDrained());
-        Mono<Void> gone = workDrained // first, because handlers publish and write
-                .then(leases.close().and(node.calls().finish()))
-                .then(awaited(
-                        bound.scheduler(), FETCH_LIMIT, () -> bound.links().isFetched()))
-                .then(Mono.defer(joinLeave::leaveNow).subscribeOn(bound.scheduler()))
-                .then(Mono.defer(joinLeave::handOver).subscribeOn(bound.scheduler()))
-                .then(drained)
-                .then(Mono.fromRunnable(joinLeave::endPublishing))
-                .then(awaited(
-                        bound.scheduler(), FETCH_LIMIT, () -> bound.links().isCaughtUp()))
-                .then(drained);
-        return gone.takeUntilOther(status.stopping()).onErrorComplete().then(closed);
+        resume(Cutoff.WORK);
+        endCalls();
+        // A bind in flight notices the stop and releases its port.
+        return status.bindInFlight()
+                .then()
+                .onErrorComplete()
+                .then(node.config().ownsThreads() ? onDedicatedThread(this::deadLettersHandled) : Mono.empty())
+                .then(releaseThreads(Mono.empty()));
     }
 
-    /** Completes when the condition holds, or at the limit. */
-    private static Mono<Void> awaited(Scheduler timer, Duration limit, BooleanSupplier isOut) {
-        return Flux.interval(Duration.ZERO, DRAIN_CHECK, timer)
-                .onBackpressureDrop()
-                .take(limit.dividedBy(DRAIN_CHECK))
-                .takeUntil(check -> isOut.getAsBoolean())
+    private Mono<Void> step(Supplier<Mono<Void>> body) {
+        return Mono.defer(() -> lifecycle.hasReached(Phase.STOPPED)
+                        ? Mono.empty()
+                        : Mono.fromRunnable(() -> resume(Cutoff.WORK))
+                                .then(Mono.defer(body))
+                                .doOnTerminate(() -> spent = elapsed())
+                                .subscribeOn(eventLoop())
+                                .takeUntilOther(status.stopping()))
+                .cache();
+    }
+
+    /** Time beyond the cutoff is not counted, so that a pause of the process does not take the data's reserve. */
+    private void resume(Cutoff latest) {
+        origin = now() - Math.min(spent, timeouts.at(latest));
+    }
+
+    private Mono<Void> announce() {
+        lifecycle.enter(Phase.LEAVING);
+        earlierDeadLetters = calls.givenUpSends();
+        leases.leave();
+        node.commands().accept(new Input.Leave());
+        return node.views()
+                .left()
+                .take(until(Cutoff.WORK), eventLoop())
+                .doOnSuccess(none -> lifecycle.enter(Phase.LEFT));
+    }
+
+    private Mono<Void> drainWork() {
+        lifecycle.enter(Phase.DRAINING);
+        drainEnd = Math.min(spent + timeouts.drain(), timeouts.at(Cutoff.WORK));
+        boolean hasTime = drainEnd > spent;
+        return drainCalls()
+                .then(Mono.defer(this::drainSubscribers).subscribeOn(eventLoop()))
+                .then(awaitWork(leases::isIdle)) // last, because handlers take leases
+                .doOnSuccess(none -> {
+                    if (hasTime && elapsed() >= drainEnd) {
+                        log.warn(
+                                "{}: the drain ended at its timeout of {} ms. Running responders, workers and work under"
+                                        + " leases are cancelled, and jobs may run again; check for a handler or subscriber that"
+                                        + " is slow or waits for this stop",
+                                node.log().node(),
+                                timeouts.drain() / 1_000_000);
+                    }
+                });
+    }
+
+    private Mono<Void> drainCalls() {
+        return Mono.defer(() -> awaitWork(calls.jobs()::isIdle).and(calls.drain(until(drainEnd))));
+    }
+
+    /** Waits for the backlog of the topic subscribers, and then for the calls that they made. */
+    private Mono<Void> drainSubscribers() {
+        if (isAwaitedByUser || !SubscriberDrain.isNeeded(node.views().topics())) {
+            return Mono.empty();
+        }
+        SubscriberDrain drain = new SubscriberDrain(node.views().topics(), now());
+        calls.setDrainingSubscribers(true);
+        return awaitWork(() -> isAwaitedByUser || drain.isDone(now()))
+                .doOnTerminate(() -> calls.setDrainingSubscribers(false))
+                .then(drainCalls());
+    }
+
+    private Mono<Void> handOver() {
+        PeerLinks links = bound().links();
+        Mono<Void> flushed = await(Cutoff.MESSAGES, FLUSH_LIMIT, links::isDrained);
+        return Flux.concat(
+                        awaitWork(calls.jobs()::isIdle), // those enqueued since the drain
+                        Mono.defer(this::releaseWork),
+                        Mono.defer(() -> awaitEnd(logged("send pending events", hook), Cutoff.RELEASE, eventLoop())),
+                        await(Cutoff.RELEASE, TRANSFER_LIMIT, links::isFetched),
+                        Mono.defer(this::handOverState),
+                        flushed,
+                        Mono.fromRunnable(() -> {
+                            node.ingress().endPublishing();
+                            node.commands().accept(new Input.EndPublishing());
+                        }),
+                        await(Cutoff.MESSAGES, TRANSFER_LIMIT, links::isCaughtUp),
+                        flushed)
                 .then();
     }
 
-    private Mono<Void> closeNow() {
-        BoundResources bound = status.bound();
-        if (bound == null) {
-            return Mono.error(new IllegalStateException("The node is not bound"));
-        }
-        Mono<Void> released = logged("close the links", bound.endpoint().close())
-                .then(logged("close the storage", node.storage().close(bound.scheduler())));
-        return Mono.fromRunnable(() -> {
+    /** Releases the leases and jobs, so that the others need not wait for them to expire. */
+    private Mono<Void> releaseWork() {
+        lifecycle.enter(Phase.HANDING_OVER);
+        summary.interrupted(leases.abort(), "calls under leases");
+        calls.jobs().release();
+        return Mono.when(
+                await(Cutoff.RELEASE, USERS_LIMIT, leases::isIdle),
+                await(Cutoff.RELEASE, RELEASE_LIMIT, calls.jobs()::isReleased).doOnSuccess(none -> {
+                    long jobs = calls.queueStats().stream()
+                            .mapToLong(queue -> queue.waiting() + queue.delayed() + queue.retrying())
+                            .sum();
+                    boolean survive = calls.jobs().finish();
+                    summary.handedOver(survive ? jobs : 0, "enqueued jobs");
+                    summary.lost(survive ? 0 : jobs, "enqueued jobs");
+                }));
+    }
+
+    /** Refuses further writes, which no peer would receive. */
+    private Mono<Void> handOverState() {
+        node.ingress().endWrites();
+        Mono<Effect.HandedOver> begin = Mono.fromRunnable(() ->
+                node.commands().accept(new Input.HandOver(until(Cutoff.STATE).toNanos())));
+        return Flux.merge(node.views().handedOver().take(1), begin) // subscribe first: the answer may be synchronous
+                .doOnNext(result -> {
+                    boolean isLoss = node.views().currentJoinState().isPresent()
+                            && node.log()
+                                    .leftBehind(result.left(), node.storage().isStoring());
+                    summary.handedOver(result.transferred(), "changes to maps and queues");
+                    summary.lost(isLoss ? result.left() : 0, "changes to maps and queues");
+                    summary.lost(result.unreached(), "unreachable members' share of the last messages");
+                })
+                .then();
+    }
+
+    private Mono<Void> close() {
+        resume(Cutoff.MESSAGES);
+        Mono<Void> network = Mono.when(
+                logged("leave the seed registry", status.unregister()),
+                logged("close the links", bound().endpoint().close()));
+        return Mono.defer(() -> {
                     node.handshake().setOpen(false);
                     status.becomeStopped();
-                    logged("end the leases", leases::stop);
-                    logged("end pending calls", node.ingress()::close);
-                    logged("end requests and jobs", node.calls()::close);
-                    logged("complete the streams", node.views()::complete);
+                    endCalls();
                     logged("give up pending redeliveries", node.acknowledgements()::tick);
                     logged("report lost messages", node.backlog()::close);
                     logged("flush the log", node.log()::end);
+                    return Mono.when(
+                            awaitEnd(network, Cutoff.CLOSE, eventLoop()),
+                            logged(
+                                    "close the storage",
+                                    node.storage().close(eventLoop(), until(Cutoff.CLOSE, TRANSFER_LIMIT))),
+                            logged("deliver the dead letters", deadLettersHandled(eventLoop())));
                 })
-                .subscribeOn(bound.scheduler())
-                .then(Mono.when(logged("leave the seed registry", status.unregister()), released))
-                .then(logged("deliver the dead letters", deadLettersHandled(bound.scheduler())))
+                .subscribeOn(eventLoop())
                 .then(releaseThreads(
-                        logged("dispose the transport", bound.transport().dispose())));
+                        logged("dispose the transport", bound().transport().dispose())));
     }
 
-    /** Comes after the handover and the storage, which a slow subscriber must not delay until the process is killed. */
+    private void endCalls() {
+        logged("end the leases", leases::stop);
+        logged("end pending calls", node.ingress()::close);
+        logged("end requests and jobs", calls::close);
+        logged("complete the streams", node.views()::complete);
+    }
+
     private Mono<Void> deadLettersHandled(Scheduler timer) {
-        Duration limit = Collections.max(List.of(node.config().drainTimeout(), USERS_GRACE));
-        return Mono.defer(() -> node.calls().isDeliveringDeadLetters()
-                        ? Flux.interval(DRAIN_CHECK, timer)
-                                .takeUntil(check -> !node.calls().isDeliveringDeadLetters()
-                                        || DRAIN_CHECK.multipliedBy(check + 1).compareTo(limit) >= 0)
-                                .then()
-                        : Mono.<Void>empty())
-                .doOnTerminate(this::warnOfDeadLetters);
+        Duration limit = Duration.ofNanos(Math.max(timeouts.drain(), USERS_LIMIT.toNanos()));
+        return poll(timer, () -> until(Cutoff.CLOSE, limit), () -> !calls.isDeliveringDeadLetters());
     }
 
-    private void warnOfDeadLetters() {
-        long letters = node.calls().unconsumedDeadLetters();
-        if (letters > 0) {
-            log.warn(
-                    "{}: stopped with {} dead letters not yet consumed by subscribers; those of send are lost if"
-                            + " the process exits now",
-                    node.log().node(),
-                    letters);
+    /**
+     * Disposes the user threads, if the node owns them, and then the transport. Runs on a dedicated thread, because
+     * shutting down a pool takes locks for which the event loop must not wait. The subscriber continues on that thread
+     * and may block it.
+     */
+    private Mono<Void> releaseThreads(Mono<Void> transport) {
+        if (!node.config().ownsThreads()) {
+            return Mono.fromRunnable(this::report).then(transport);
         }
+        Supplier<Duration> limit = () -> until(Cutoff.THREADS, USERS_LIMIT);
+        return onDedicatedThread(timer -> Mono.fromRunnable(linksClosed::tryEmitEmpty)
+                .thenMany(Flux.fromIterable(node.userThreads()).flatMap(Scheduler::disposeGracefully))
+                .then()
+                .subscribeOn(timer)
+                .timeout(limit.get(), Mono.fromRunnable(this::interruptUsers), timer)
+                // Asynchronous subscribers hold no thread while they work, and get the same time.
+                .and(poll(
+                        timer,
+                        limit,
+                        () -> node.views().topics().unconsumed() == 0
+                                && !node.acknowledgements().isHandling()))
+                .doOnTerminate(this::report)
+                .then(awaitEnd(transport, Cutoff.END, timer))
+                .publishOn(timer));
+    }
+
+    private void interruptUsers() {
+        log.warn(
+                "{}: a subscriber is still running after the stop; interrupting it",
+                node.config().cluster());
+        node.userThreads().forEach(Scheduler::dispose);
+    }
+
+    private void report() {
+        summary.interrupted(calls.interruptedHandlers(), "requests and jobs");
+        summary.interrupted(node.acknowledgements().isHandling() ? 1 : 0, "or more unfinished handlers of messages");
+        summary.lost(calls.givenUpSends() - earlierDeadLetters, "sends that became dead letters");
+        summary.lost(calls.unconsumedDeadLetters(), "dead letters not yet consumed");
+        summary.lost(node.views().topics().unconsumed(), "messages not yet consumed");
+        String line = node.log().node() + ": stopped in " + elapsed() / 1_000_000 + " ms; " + summary;
+        if (!summary.isClean()) {
+            log.warn("{}", line);
+        } else if (status.bound() != null) {
+            log.info("{}", line);
+        }
+    }
+
+    private Mono<Void> awaitWork(BooleanSupplier isDone) {
+        return poll(eventLoop(), () -> until(drainEnd), isDone);
+    }
+
+    private Mono<Void> await(Cutoff cutoff, Duration limit, BooleanSupplier isDone) {
+        return poll(eventLoop(), () -> until(cutoff, limit), isDone);
+    }
+
+    /** The cache keeps the work going if the wait ends first. */
+    private Mono<Void> awaitEnd(Mono<Void> work, Cutoff cutoff, Scheduler timer) {
+        return Mono.defer(() -> work.cache().or(Mono.delay(until(cutoff), timer).then()));
+    }
+
+    /** Completes on the timer when the condition holds, or at the limit. Tests the condition at least once. */
+    private Mono<Void> poll(Scheduler timer, Supplier<Duration> limit, BooleanSupplier isDone) {
+        return Mono.fromSupplier(() -> limit.get().toNanos() + elapsed())
+                .flatMap(end -> Flux.interval(Duration.ZERO, POLL, timer)
+                        .any(tick -> isDone.getAsBoolean() || elapsed() >= end))
+                .then();
+    }
+
+    private Duration until(Cutoff cutoff, Duration limit) {
+        return Collections.min(List.of(until(cutoff), limit));
+    }
+
+    private Duration until(Cutoff cutoff) {
+        return until(timeouts.at(cutoff));
+    }
+
+    private Duration until(long end) {
+        return Duration.ofNanos(Math.max(0, end - elapsed()));
+    }
+
+    private long elapsed() {
+        return now() - origin;
+    }
+
+    /** The timers' clock, which also works if the node has failed because of its environment. */
+    private long now() {
+        return (status.bound() == null ? Schedulers.immediate() : eventLoop()).now(TimeUnit.NANOSECONDS);
+    }
+
+    private BoundResources bound() {
+        return Objects.requireNonNull(status.bound());
+    }
+
+    private Scheduler eventLoop() {
+        return bound().scheduler();
     }
 
     private void logged(String what, Runnable end) {
@@ -247,57 +397,11 @@ public final class NodeShutdown {
 
     /** Logs a failure, so that the remaining resources are still released. */
     private Mono<Void> logged(String what, Mono<Void> end) {
-        return end.onErrorResume(error -> {
-            warn(what, error);
-            return Mono.empty();
-        });
+        return end.doOnError(error -> warn(what, error)).onErrorComplete();
     }
 
     private void warn(String what, Throwable error) {
-        log.warn("{}: failed to {} during shutdown", cluster(), what, error);
-    }
-
-    /**
-     * Disposes the user threads, if the node owns them, and then the transport. Runs on a dedicated thread, because
-     * shutting down a pool takes locks for which the event loop must not wait. The subscriber continues on that thread
-     * and may block it.
-     */
-    private Mono<Void> releaseThreads(Mono<Void> transport) {
-        if (!node.config().ownsThreads()) {
-            return transport;
-        }
-        return onDedicatedThread(timer -> Mono.fromRunnable(linksClosed::tryEmitEmpty)
-                .then(Mono.defer(this::usersFinished))
-                .subscribeOn(timer)
-                .timeout(USERS_GRACE, usersInterrupted(), timer)
-                .and(backlogHandled(timer))
-                .doOnTerminate(this::warnOfBacklog)
-                .then(transport)
-                .publishOn(timer));
-    }
-
-    /** Asynchronous subscribers hold no thread while they work, and get the same time as those that do. */
-    private Mono<Void> backlogHandled(Scheduler timer) {
-        return awaited(
-                timer,
-                USERS_GRACE,
-                () -> node.views().topics().unconsumed() == 0
-                        && !node.acknowledgements().isHandling());
-    }
-
-    private void warnOfBacklog() {
-        long messages = node.views().topics().unconsumed();
-        if (messages > 0) {
-            log.warn(
-                    "{}: stopped with {} messages not yet consumed by subscribers; they are lost if the process"
-                            + " exits now",
-                    node.log().node(),
-                    messages);
-        } else if (node.acknowledgements().isHandling()) {
-            log.warn(
-                    "{}: stopped with unfinished handlers; their messages are lost if the process exits now",
-                    node.log().node());
-        }
+        log.warn("{}: failed to {} during shutdown", node.config().cluster(), what, error);
     }
 
     private static Mono<Void> onDedicatedThread(Function<Scheduler, Mono<Void>> end) {
@@ -305,28 +409,9 @@ public final class NodeShutdown {
         return Mono.using(() -> Schedulers.newSingle(NodeShutdown::thread), end, Scheduler::dispose, false);
     }
 
-    private Mono<Void> usersFinished() {
-        return Mono.when(
-                node.userThreads().stream().map(Scheduler::disposeGracefully).toList());
-    }
-
     private static Thread thread(Runnable task) {
         Thread thread = new Thread(task, "grapevine-end");
         thread.setDaemon(true);
         return thread;
-    }
-
-    private Mono<Void> usersInterrupted() {
-        return Mono.fromRunnable(() -> {
-            log.warn(
-                    "{}: a subscriber is still running {} s after the stop; interrupting it",
-                    cluster(),
-                    USERS_GRACE.toSeconds());
-            node.userThreads().forEach(Scheduler::dispose);
-        });
-    }
-
-    private String cluster() {
-        return node.config().cluster();
     }
 }

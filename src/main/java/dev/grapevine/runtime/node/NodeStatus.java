@@ -1,6 +1,8 @@
 package dev.grapevine.runtime.node;
 
 import dev.grapevine.observe.NodeState;
+import dev.grapevine.protocol.step.Lifecycle;
+import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.runtime.link.Registration;
 import dev.grapevine.runtime.support.StoppedErrors;
 import java.util.concurrent.RejectedExecutionException;
@@ -17,22 +19,31 @@ import reactor.core.scheduler.Scheduler;
  */
 public final class NodeStatus {
 
-    private final Scheduler lifecycle;
+    private final Lifecycle lifecycle = new Lifecycle();
+    private final Scheduler signals;
     private final Sinks.Empty<Void> joined = Sinks.empty();
     private final Sinks.Empty<Void> stopping = Sinks.empty();
     private @Nullable Mono<BoundResources> binding;
     private volatile @Nullable Registration registration;
-    private volatile boolean stopRequested;
-    private volatile NodeState state = NodeState.NEW;
     private volatile @Nullable BoundResources bound;
 
     /** Creates the status of a new node whose lifecycle calls complete on the given scheduler. */
-    NodeStatus(Scheduler lifecycle) {
-        this.lifecycle = lifecycle;
+    NodeStatus(Scheduler signals) {
+        this.signals = signals;
     }
 
     public NodeState state() {
-        return state;
+        return switch (lifecycle.phase()) {
+            case NEW -> NodeState.NEW;
+            case BOUND -> NodeState.BOUND;
+            case JOINED -> NodeState.JOINED;
+            case LEAVING, LEFT, DRAINING, HANDING_OVER -> NodeState.LEFT;
+            case STOPPED -> NodeState.STOPPED;
+        };
+    }
+
+    Lifecycle lifecycle() {
+        return lifecycle;
     }
 
     /** Returns the bound resources, or null before the bind. */
@@ -49,8 +60,8 @@ public final class NodeStatus {
         return Mono.defer(() -> Mono.justOrEmpty(registration)).flatMap(Registration::end);
     }
 
-    boolean isStopRequested() {
-        return stopRequested;
+    boolean isLeaving() {
+        return lifecycle.hasReached(Phase.LEAVING);
     }
 
     /** Completes when the node starts to join. */
@@ -68,7 +79,7 @@ public final class NodeStatus {
      * later.
      */
     synchronized Mono<BoundResources> binding(Supplier<Mono<BoundResources>> bind) {
-        if (stopRequested || state == NodeState.STOPPED) {
+        if (lifecycle.hasReached(Phase.STOPPED)) {
             return Mono.error(StoppedErrors.create());
         }
         Mono<BoundResources> current = binding;
@@ -95,46 +106,35 @@ public final class NodeStatus {
      * @throws IllegalStateException if the node was stopped during the bind
      */
     synchronized void becomeBound(BoundResources resources, Runnable first) {
-        if (stopRequested) {
+        if (isLeaving()) {
             throw StoppedErrors.create();
         }
         first.run();
         bound = resources;
-        state = NodeState.BOUND;
+        lifecycle.enter(Phase.BOUND);
     }
 
     /** Runs an action if the node is neither bound nor stopping, and returns whether it ran. */
     synchronized boolean beforeBound(Runnable action) {
-        boolean before = bound == null && !stopRequested;
+        boolean before = lifecycle.phase() == Phase.NEW;
         if (before) {
             action.run();
         }
         return before;
     }
 
-    void becomeJoined() {
+    void beginSearch() {
         joined.tryEmitEmpty();
-        state = NodeState.JOINED;
     }
 
-    void becomeLeft() {
-        state = NodeState.LEFT;
-    }
-
-    /**
-     * Refuses further lifecycle calls. Returns the bound resources, or null if the node was never bound and is now
-     * stopped.
-     */
-    synchronized @Nullable BoundResources requestStop() {
-        stopRequested = true;
-        if (bound == null) {
-            state = NodeState.STOPPED;
-        }
-        return bound;
+    /** Begins the stop. Returns false if the node was never bound, and is therefore stopped now. */
+    synchronized boolean requestStop() {
+        lifecycle.enter(bound == null ? Phase.STOPPED : Phase.LEAVING);
+        return bound != null;
     }
 
     void becomeStopped() {
-        state = NodeState.STOPPED;
+        lifecycle.enter(Phase.STOPPED);
         stopping.tryEmitEmpty();
     }
 
@@ -142,7 +142,7 @@ public final class NodeStatus {
     Mono<Void> onEventLoop(Function<BoundResources, Mono<Void>> action) {
         return Mono.defer(() -> {
             BoundResources resources = bound;
-            if (state == NodeState.STOPPED) {
+            if (lifecycle.hasReached(Phase.STOPPED)) {
                 return Mono.error(StoppedErrors.create());
             }
             if (resources == null) {
@@ -150,7 +150,7 @@ public final class NodeStatus {
             }
             return Mono.defer(() -> action.apply(resources))
                     .subscribeOn(resources.scheduler())
-                    .publishOn(lifecycle)
+                    .publishOn(signals)
                     .onErrorMap(RejectedExecutionException.class, rejected -> StoppedErrors.create());
         });
     }

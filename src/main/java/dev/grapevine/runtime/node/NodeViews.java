@@ -42,7 +42,8 @@ public final class NodeViews {
     private final LatestValue<NodeHealth> health = new LatestValue<>(NodeHealth.GOOD);
     private final LatestValue<Tuning> tuning = new LatestValue<>();
     private final LatestValue<Filling> filling = new LatestValue<>(Filling.SEEKING);
-    private final Sinks.Many<Long> handedOver = Sinks.many().multicast().directBestEffort();
+    private final Sinks.Many<Effect.HandedOver> handedOver =
+            Sinks.many().multicast().directBestEffort();
     private final Sinks.Empty<Void> left = Sinks.empty();
     private volatile @Nullable TlsStatus tls;
 
@@ -162,12 +163,12 @@ public final class NodeViews {
         return Optional.ofNullable(tls);
     }
 
-    void handedOver(long operations) {
-        handedOver.tryEmitNext(operations);
+    void handedOver(Effect.HandedOver result) {
+        handedOver.tryEmitNext(result);
     }
 
-    /** Emits, on the event loop, the number of operations that each future hand-over leaves behind. */
-    Flux<Long> handedOver() {
+    /** Emits, on the event loop, the result of each future hand-over. */
+    Flux<Effect.HandedOver> handedOver() {
         return handedOver.asFlux();
     }
 

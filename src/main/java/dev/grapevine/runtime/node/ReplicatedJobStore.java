@@ -4,7 +4,6 @@ import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
-import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.jobs.JobCore;
 import dev.grapevine.protocol.jobs.JobFormat;
 import dev.grapevine.protocol.step.Input;
@@ -60,14 +59,10 @@ final class ReplicatedJobStore implements JobStore {
         return new JobCore.Context(
                 origins,
                 node.views().currentFilling().isReady(),
-                hasLeft() || node.status().isStopRequested(),
+                node.status().isLeaving(),
                 node.storage().isStoring(),
                 node.config().expectedMembers() > 0 && !quorum.isMajority(origins.size(), origins.size()),
                 quorum.absence().mayBeStale());
-    }
-
-    private boolean hasLeft() {
-        return node.status().state() == NodeState.LEFT;
     }
 
     @Override
@@ -101,7 +96,11 @@ final class ReplicatedJobStore implements JobStore {
         // A member that has left is not among the present ones, but still holds a copy.
         Mono<Void> replicated = node.views()
                 .confirmations()
-                .await(JobFormat.STORE, present -> Math.min(most, present + (hasLeft() ? 1 : 0)), timeout, condition);
+                .await(
+                        JobFormat.STORE,
+                        present -> Math.min(most, present + (node.status().isLeaving() ? 1 : 0)),
+                        timeout,
+                        condition);
         return Mono.whenDelayError(node.storage().written(timeout, eventLoop), replicated);
     }
 

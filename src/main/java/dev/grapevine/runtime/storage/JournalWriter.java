@@ -59,8 +59,6 @@ final class JournalWriter {
     /** How often an idle node checks that it still owns its files. A writing one does so at each sync, or every second. */
     private static final long IDLE_CHECK_NANOS = 10 * SECOND;
 
-    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
-
     private final StateDirectory directory;
     private final StorageThreads threads;
     private final StorageLog log;
@@ -443,18 +441,15 @@ final class JournalWriter {
     }
 
     /** Stores the queue under every policy, with one more attempt after a failure, and releases the directory. */
-    Mono<Void> close() {
+    Mono<Void> close(Duration timeout) {
         isClosing = true;
         retryAt = nanos.getAsLong();
         verifiedAt = retryAt - IDLE_CHECK_NANOS;
         advance();
         String timedOut =
-                "The disk of " + directory.location() + " did not respond within " + CLOSE_TIMEOUT.toSeconds() + " s";
+                "The disk of " + directory.location() + " did not respond within " + timeout.toSeconds() + " s";
         return closed.asMono()
-                .timeout(
-                        CLOSE_TIMEOUT,
-                        Mono.fromRunnable(() -> release(new StorageException(timedOut, null))),
-                        eventLoop);
+                .timeout(timeout, Mono.fromRunnable(() -> release(new StorageException(timedOut, null))), eventLoop);
     }
 
     private void release(@Nullable Throwable failure) {

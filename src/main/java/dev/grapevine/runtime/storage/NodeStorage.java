@@ -199,11 +199,11 @@ public final class NodeStorage implements WriteBarrier {
     }
 
     /** Stores what is queued and releases the directory, after a stop or a failed bind. Completes on the event loop. */
-    public Mono<Void> close(Scheduler eventLoop) {
+    public Mono<Void> close(Scheduler eventLoop, Duration timeout) {
         if (disk == null) {
             return Mono.empty();
         }
-        return Mono.defer(() -> writer == null ? release() : writer.close())
+        return Mono.defer(() -> writer == null ? release() : writer.close(timeout))
                 .subscribeOn(eventLoop)
                 .publishOn(eventLoop);
     }

@@ -81,6 +81,7 @@ class CallFuzzTest {
             collect(node);
         }
         peers.forEach(peer -> node.remove(peer.member));
+        node.leave();
         node.apply(new CallCommand.Shutdown(++lastId, SECOND));
         node.advance(1_000);
         for (collect(node); !running.isEmpty(); collect(node)) {

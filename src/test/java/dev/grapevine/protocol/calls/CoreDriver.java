@@ -15,6 +15,8 @@ import dev.grapevine.protocol.step.CallCommand.Emit;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.CallEvent.Execute;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Lifecycle;
+import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.Time;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,6 +36,7 @@ final class CoreDriver implements ClusterView {
 
     boolean peersMoveRequests = true;
 
+    private final Lifecycle lifecycle = new Lifecycle();
     private final CallCore core;
     private final Map<Origin, Member> present = new LinkedHashMap<>();
     private final Map<Origin, List<CallSegment>> segments = new HashMap<>();
@@ -46,7 +49,23 @@ final class CoreDriver implements ClusterView {
         self = member(number);
         present.put(self.origin(), self);
         core = new CallCore(self, MAX_PAYLOAD, this, new Random(number), this::record);
-        step(CallCore::join);
+        lifecycle.enter(Phase.JOINED);
+    }
+
+    void leave() {
+        if (lifecycle.enter(Phase.LEAVING)) {
+            step(CallCore::leave);
+        }
+    }
+
+    @Override
+    public Lifecycle lifecycle() {
+        return lifecycle;
+    }
+
+    @Override
+    public boolean hasLeft(Origin member) {
+        return false;
     }
 
     private void record(Effect effect) {

@@ -44,6 +44,7 @@ class InterruptTest {
 
     @Test
     void theEndOfTheDrainInterruptsWithoutAGracePeriod() {
+        node.leave();
         node.apply(new CallCommand.Shutdown(2, SECOND));
 
         node.advance(1_000);

@@ -17,7 +17,6 @@ import dev.grapevine.transport.Endpoint;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.Transport;
 import java.lang.reflect.Proxy;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +63,7 @@ final class NodeFixture {
                 NodeSettings.DEFAULT,
                 1L << 30,
                 1L << 30,
-                Duration.ofSeconds(20),
+                ShutdownTimeouts.of(null, null, NodeSettings.DEFAULT),
                 null,
                 SyncPolicy.EVERY_SECOND,
                 this::transport,

@@ -140,8 +140,8 @@ class NodeLogTest {
 
     @Test
     void whatANodeTakesWithItIsWarnedOfWithItsNumber() {
-        log.leftBehind(0, false);
-        log.leftBehind(3, false);
+        assertThat(log.leftBehind(0, false)).isFalse();
+        assertThat(log.leftBehind(3, false)).isTrue();
         assertThat(lines())
                 .containsExactly(
                         "WARN shop/till-1: stopping before any remaining member confirmed the last 3 changes to maps and queues;"

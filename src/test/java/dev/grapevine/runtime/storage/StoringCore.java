@@ -113,7 +113,7 @@ final class StoringCore {
     }
 
     CompletableFuture<Void> close() {
-        return storage.close(loop).toFuture();
+        return storage.close(loop, Duration.ofSeconds(10)).toFuture();
     }
 
     StorageStatus status() {

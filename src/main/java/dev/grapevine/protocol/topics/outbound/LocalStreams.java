@@ -59,6 +59,9 @@ public final class LocalStreams {
     private long lagCheckedAt;
     private long announcedAt;
 
+    /** When a peer last requested messages, or linked after it may have missed some. */
+    private @Nullable Long repairedAt;
+
     /** Whether every peer has its full allowance and none is waiting, which is the common case. */
     private boolean isIdle;
 
@@ -252,6 +255,11 @@ public final class LocalStreams {
         return unfetched(now) > 0 && now - announcedAt < RECENT_NANOS;
     }
 
+    /** Peers do not acknowledge messages, so they count as repaired when they have requested nothing for a second. */
+    public boolean isRepairing(long now) {
+        return repairedAt != null && now - repairedAt < ReaderInterest.SILENCE_NANOS;
+    }
+
     private void send(LocalStream stream, Pushed run, long now, Effects out) {
         if (topology.isPartial()) {
             tree.push(stream, run, -1, out);
@@ -293,6 +301,9 @@ public final class LocalStreams {
         RemoteReader reader = readers.linkUp(peer, wasRunningFirst, presentSince);
         reader.interest().reset(); // the peer may have forgotten its mutes, and otherwise repeats them
         sendDigest(reader, streams.all(), out);
+        if (streams.all().stream().anyMatch(stream -> reader.start(stream) <= stream.last())) {
+            repairedAt = now;
+        }
     }
 
     /** Sends the final positions to a peer that has a link, whether or not it is a neighbour. */
@@ -344,6 +355,7 @@ public final class LocalStreams {
     public void pull(Origin from, Pull pull, long now, Effects out) {
         asked();
         if (!recordRequest(from, pull.topic(), now)) {
+            repairedAt = now;
             zones.missed(from, now);
             schedule.suspectLoss(now);
         }
@@ -508,6 +520,9 @@ public final class LocalStreams {
         long told = 0;
         for (RemoteReader peer : readers.linked()) {
             told += due.isEmpty() ? 0 : sendDigest(peer, unmuted(peer, due), out);
+            if (peer.hasPendingRepairs()) {
+                repairedAt = now;
+            }
             peer.tick(repairBytes, now, out);
             isIdle &= !peer.isWaiting();
         }

@@ -159,6 +159,10 @@ public final class RemoteReader {
         return !pending.isEmpty() || !chunks.isEmpty() || !unfetched.isEmpty();
     }
 
+    boolean hasPendingRepairs() {
+        return !pending.isEmpty();
+    }
+
     void linkDown() {
         interest.reset();
         pending.clear();

@@ -1,0 +1,6 @@
+package dev.grapevine.internal;
+
+import reactor.core.publisher.Mono;
+
+/** Work that {@code stop()} awaits within its deadline, if its subscriber's context has one under this class. */
+public record StopHook(Mono<Void> work) {}
