@@ -7,6 +7,7 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.observe.TraceSpan;
+import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.event.EventCounts.Outcome;
 import dev.grapevine.spring.support.Mocks;
@@ -17,10 +18,10 @@ import dev.grapevine.topic.Message;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
@@ -59,14 +60,25 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     /** The maximum time for which an event may delay the next one. */
     static final Duration LISTENER_TIMEOUT = Duration.ofSeconds(10);
 
-    /** The time for which shutdown waits for listeners. */
-    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
-
     private static final SubscriberOptions ONE_BY_ONE =
             SubscriberOptions.defaults().withTimeout(LISTENER_TIMEOUT).withMaxAttempts(1);
 
+    private enum State {
+        RUNNING,
+        DRAINING,
+        STOPPED
+    }
+
     /** A listener invocation in progress. */
-    private record Call(Thread thread, CountDownLatch done, Acknowledgeable<?> item) {}
+    private record Call(Thread thread, Acknowledgeable<?> item) {
+
+        /** Whether it is closing the context, on this thread or through the shutdown hook of {@code System.exit}. */
+        boolean awaitsShutdown() {
+            return thread == Thread.currentThread()
+                    || Stream.of(thread.getStackTrace())
+                            .anyMatch(frame -> frame.getClassName().equals("java.lang.Shutdown"));
+        }
+    }
 
     private final Grapevine grapevine;
     private final String name;
@@ -83,9 +95,10 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     /** The events that listeners missed because the application is stopping. */
     private final AtomicLong abandoned = new AtomicLong();
 
-    private volatile boolean running;
+    private final AtomicReference<@Nullable Call> current = new AtomicReference<>();
+
+    private volatile State state = State.STOPPED;
     private volatile @Nullable Topic<Bytes> topic;
-    private volatile @Nullable Call latest;
 
     /**
      * Creates a topic that is opened in {@link #start}.
@@ -152,7 +165,11 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
 
     @Override
     public boolean isRunning() {
-        return running;
+        return state == State.RUNNING;
+    }
+
+    private boolean callsListeners() {
+        return state != State.STOPPED && grapevine.currentState() != JoinState.STOPPED;
     }
 
     @Override
@@ -170,7 +187,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
                 .doFinally(end -> sender.publishTo(opened))
                 .subscribe();
         subscription.update(Disposables.disposed());
-        running = true;
+        state = State.RUNNING;
         subscription.update(opened.envelopes()
                 .with(ONE_BY_ONE.withOwnMessages(echo))
                 .acknowledgeable()
@@ -189,27 +206,23 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
         }
     }
 
-    /** Waits for the running listeners, unless one of them is stopping the application. */
+    /** Leaves the waiting events to the node's drain. If that cannot deliver them, they are only counted. */
     @Override
     public void stop() {
-        running = false; // the subscription ends with the node, and counts the remaining events
-        Call last = latest;
-        if (last != null && last.thread != Thread.currentThread()) {
-            try {
-                last.done.await(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        }
-        if (last != null) {
-            last.item.acknowledge(); // or the node's drain would wait for it again
+        Call call = current.get();
+        if (call != null && call.awaitsShutdown()) {
+            state = State.STOPPED;
+            call.item.acknowledge(); // or the drain would wait for it
+        } else {
+            // The node of a child or paused context lives on, and drains nothing.
+            state = grapevine.currentState() == JoinState.LEFT ? State.DRAINING : State.STOPPED;
         }
     }
 
     private void next(Acknowledgeable<Envelope<Bytes>> item) {
         if (item.delivery() instanceof Gap<?> gap) {
             missed(gap);
-        } else if (!running) {
+        } else if (!callsListeners()) {
             abandoned.incrementAndGet();
             item.acknowledge();
         } else if (item.delivery() instanceof Message<Envelope<Bytes>> message) {
@@ -252,23 +265,19 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     }
 
     private void call(Acknowledgeable<?> item, Message<Envelope<Bytes>> message, EventFrame event) {
-        Call call = new Call(Thread.currentThread(), new CountDownLatch(1), item);
-        latest = call;
+        Call call = new Call(Thread.currentThread(), item);
+        current.set(call);
         Mono<Void> listeners = Mono.empty();
         try {
-            if (isRunning()) {
+            if (callsListeners()) {
                 TraceSpan span = tracing.startProcess(message);
                 listeners = span.endWith(receive(event, message.publisher(), span));
             } else {
                 abandoned.incrementAndGet();
             }
         } finally {
-            listeners
-                    .doFinally(end -> {
-                        call.done.countDown();
-                        item.acknowledge();
-                    })
-                    .subscribe();
+            current.compareAndSet(call, null);
+            listeners.doFinally(end -> item.acknowledge()).subscribe();
         }
     }
 
@@ -297,7 +306,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
         if (thrown instanceof OutOfMemoryError memory) { // not specific to this event
             throw memory;
         }
-        if (isRunning()) { // otherwise a listener has stopped the application, and later failures are expected
+        if (callsListeners()) { // otherwise a listener has stopped the application, and later failures are expected
             counts.problem(outcome, 1, what, thrown);
         }
         return Mono.empty();

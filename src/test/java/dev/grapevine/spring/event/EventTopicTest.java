@@ -2,7 +2,6 @@ package dev.grapevine.spring.event;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.Grapevine;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.codec.Codecs;
@@ -15,9 +14,7 @@ import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -268,52 +265,6 @@ class EventTopicTest {
         @Override
         public Worker createWorker() {
             throw new UnsupportedOperationException();
-        }
-    }
-
-    @Test
-    void aStopWaitsForTheListenersAtWorkAndNotForTheOneThatAsksForIt() throws InterruptedException {
-        Grapevine alone = Grapevine.builder("alone").bind("127.0.0.1:0").build();
-        alone.start().block(Applications.SOON);
-        CountDownLatch working = new CountDownLatch(1);
-        CountDownLatch goOn = new CountDownLatch(1);
-        EventTopic[] self = new EventTopic[1];
-        self[0] = new EventTopic(
-                alone,
-                "events",
-                Schedulers.boundedElastic(),
-                true,
-                (event, origin) -> () -> {
-                    working.countDown();
-                    await(goOn);
-                    self[0].stop(); // would wait for itself
-                    received.add("done");
-                },
-                GrapevineTracing.NONE,
-                new SharedCaches(alone, Schedulers.boundedElastic()));
-        try {
-            self[0].start();
-            self[0].send(new EventFrame("a", Bytes.EMPTY));
-            await(working);
-            Thread stopping = new Thread(self[0]::stop);
-            stopping.start();
-            while (stopping.getState() != Thread.State.TIMED_WAITING) {
-                assertThat(stopping.getState()).isNotEqualTo(Thread.State.TERMINATED);
-                Thread.onSpinWait();
-            }
-            goOn.countDown();
-            stopping.join();
-            assertThat(received).containsExactly("done");
-        } finally {
-            alone.stop().block(Applications.SOON);
-        }
-    }
-
-    private static void await(CountDownLatch latch) {
-        try {
-            assertThat(latch.await(20, TimeUnit.SECONDS)).isTrue();
-        } catch (InterruptedException e) {
-            throw new AssertionError(e);
         }
     }
 }
