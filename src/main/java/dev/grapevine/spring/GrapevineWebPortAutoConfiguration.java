@@ -2,6 +2,8 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.spring.support.Waiter;
+import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import org.slf4j.Logger;
@@ -14,6 +16,9 @@ import org.springframework.boot.web.server.context.WebServerApplicationContext;
 import org.springframework.boot.web.server.context.WebServerInitializedEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
+import reactor.core.publisher.Mono;
 
 /**
  * Publishes the web server's port to other members, as the metadata entry {@value #HTTP_PORT}.
@@ -34,25 +39,37 @@ public class GrapevineWebPortAutoConfiguration {
     /** Creates the configuration; Spring calls this. */
     public GrapevineWebPortAutoConfiguration() {}
 
-    /** Adds the metadata entry once the web server is listening. */
     @Bean
-    ApplicationListener<WebServerInitializedEvent> grapevineWebPort(Grapevine grapevine) {
-        return event -> {
+    PortListener grapevineWebPort(Grapevine grapevine) {
+        return new PortListener(grapevine);
+    }
+
+    /** Adds the metadata entry before other listeners run: the {@link RequestGate} needs it to serve their requests. */
+    @Order(Ordered.HIGHEST_PRECEDENCE)
+    static final class PortListener implements ApplicationListener<WebServerInitializedEvent> {
+        private final Grapevine grapevine;
+
+        PortListener(Grapevine grapevine) {
+            this.grapevine = grapevine;
+        }
+
+        @Override
+        public void onApplicationEvent(WebServerInitializedEvent event) {
             boolean own = !WebServerApplicationContext.hasServerNamespace(event.getApplicationContext(), "management");
             if (own && grapevine.currentState() == JoinState.BOUND) {
                 announce(grapevine, event.getWebServer().getPort());
             }
-        };
+        }
     }
 
     private static void announce(Grapevine grapevine, int port) {
         Map<String, String> labels = new TreeMap<>(grapevine.self().metadata());
         if (port > 0 && labels.putIfAbsent(HTTP_PORT, Integer.toString(port)) == null) {
-            grapevine
+            Mono<Void> updated = grapevine
                     .updateMetadata(labels)
-                    .subscribe(
-                            done -> {},
+                    .doOnError(
                             failure -> LOG.warn("Failed to add the web server's port to the node's metadata", failure));
+            Waiter.awaitAtMost(updated.onErrorComplete(), Duration.ofSeconds(1));
         }
     }
 }

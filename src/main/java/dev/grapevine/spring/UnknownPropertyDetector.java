@@ -28,6 +28,9 @@ final class UnknownPropertyDetector {
     /** Properties that are bound elsewhere. Their packages depend on this one, so they are listed by name. */
     private static final List<String> OTHERS = List.of(
             "grapevine.caches",
+            "grapevine.http.await-sync",
+            "grapevine.http.sync-timeout",
+            "grapevine.http.excluded-paths",
             "grapevine.streams.heartbeat",
             "grapevine.streams.retry",
             "grapevine.streams.retention",

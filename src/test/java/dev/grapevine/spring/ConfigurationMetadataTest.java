@@ -32,6 +32,7 @@ class ConfigurationMetadataTest {
                         "grapevine.bind",
                         "grapevine.seeds",
                         "grapevine.caches",
+                        "grapevine.http.await-sync",
                         "grapevine.metadata",
                         "grapevine.membership.probe-interval",
                         "grapevine.links.max-frame",
