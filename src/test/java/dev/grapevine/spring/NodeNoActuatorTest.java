@@ -7,10 +7,12 @@ import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.observe.NodeState;
+import dev.grapevine.protocol.step.Filling;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
@@ -22,11 +24,13 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.context.runner.ReactiveWebApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.test.web.reactive.server.WebTestClient;
 
 /** An application that has Spring Boot but neither its actuator, nor Micrometer, nor Jackson. */
 @ExtendWith(OutputCaptureExtension.class)
@@ -88,7 +92,6 @@ class NodeNoActuatorTest {
                             "grapevinePendingEvictions",
                             "grapevineQueuePostProcessor",
                             "grapevineEventScheduler",
-                            "grapevineEventsLifecycle",
                             "grapevineEventTopic",
                             "grapevineHandlerLifecycle",
                             "grapevineLeases",
@@ -110,6 +113,24 @@ class NodeNoActuatorTest {
                             "grapevine.tls-dev.grapevine.spring.GrapevineTlsProperties");
         }
         assertThat(grapevine.state()).isEqualTo(NodeState.STOPPED);
+    }
+
+    @Test
+    void requestsAreGatedExceptForConventionalProbes() {
+        new ReactiveWebApplicationContextRunner()
+                .withUserConfiguration(App.class)
+                .withBean(Grapevine.class, () -> {
+                    FakeGrapevine node = new FakeGrapevine();
+                    node.filling = new Filling(Filling.Stage.FILLING, List.of("carts"), 5, 9);
+                    return node;
+                })
+                .run(context -> {
+                    WebTestClient client =
+                            WebTestClient.bindToApplicationContext(context).build();
+                    client.get().uri("/carts").exchange().expectStatus().isEqualTo(503);
+                    client.get().uri("/healthz").exchange().expectStatus().value(status -> assertThat(status)
+                            .isNotEqualTo(503));
+                });
     }
 
     @Test

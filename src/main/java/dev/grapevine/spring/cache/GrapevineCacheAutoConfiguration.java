@@ -72,16 +72,14 @@ public class GrapevineCacheAutoConfiguration {
         return DaemonPools.scheduler("grapevine-caches-", THREADS);
     }
 
-    /**
-     * Subscribes to remote evictions before the application starts work, and flushes local ones before the node stops.
-     */
+    /** Subscribes to remote evictions before the application starts work. */
     @Bean
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     GrapevineLifecycle grapevineCachesLifecycle(SharedCaches caches) {
-        return GrapevineLifecycle.companion("caches", Mono.fromRunnable(caches::resume), caches.flush());
+        return GrapevineLifecycle.companion("caches", Mono.fromRunnable(caches::resume), Mono.empty());
     }
 
-    /** Covers the evictions of the workers and tasks that end after that phase. */
+    /** Flushes local evictions before the node stops. */
     @Bean
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     PendingSends grapevinePendingEvictions(SharedCaches caches) {

@@ -1,7 +1,6 @@
 package dev.grapevine.spring.event;
 
 import dev.grapevine.spring.GrapevineAutoConfiguration;
-import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.support.DaemonPools;
 import dev.grapevine.spring.support.PendingSends;
 import java.util.List;
@@ -17,7 +16,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
@@ -80,19 +78,9 @@ class EventSupport {
         }
     }
 
-    /** Delays the node's stop until the queued events are sent, for at most Spring's timeout of a shutdown phase. */
-    @Bean
-    GrapevineLifecycle grapevineEventsLifecycle(List<EventTopic> topics) {
-        return GrapevineLifecycle.companion("events", Mono.empty(), flush(topics));
-    }
-
-    /** Covers the events of the workers and tasks that end after that phase. */
     @Bean
     PendingSends grapevinePendingEvents(List<EventTopic> topics) {
-        return new PendingSends(flush(topics));
-    }
-
-    private static Mono<Void> flush(List<EventTopic> topics) {
-        return Flux.fromIterable(topics).flatMap(EventTopic::flush).then();
+        return new PendingSends(
+                Flux.fromIterable(topics).flatMap(EventTopic::flush).then());
     }
 }
