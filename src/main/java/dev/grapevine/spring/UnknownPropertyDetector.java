@@ -42,6 +42,7 @@ final class UnknownPropertyDetector {
             "grapevine.leases.rule",
             NodeFactory.STATE_BUDGET,
             NodeFactory.MAX_PEERS,
+            NodeFactory.SHUTDOWN_TIMEOUT,
             StorageConfigurer.BACKUP_PATH);
 
     /** An unknown TLS property fails startup, and Kubernetes sets the other two groups for a service named grapevine. */
