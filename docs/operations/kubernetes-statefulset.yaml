@@ -14,7 +14,7 @@ spec:
     metadata:
       labels: {app: orders}
     spec:
-      terminationGracePeriodSeconds: 120 # preStop and the longest shutdown; see shutdown.md
+      terminationGracePeriodSeconds: 60 # preStop and the longest shutdown; see shutdown.md
       securityContext:
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch

@@ -37,7 +37,7 @@ spec:
     metadata:
       labels: {app: orders}
     spec:
-      terminationGracePeriodSeconds: 120 # preStop and the longest shutdown; see shutdown.md
+      terminationGracePeriodSeconds: 60 # preStop and the longest shutdown; see shutdown.md
       containers:
         - name: orders
           image: registry.example/orders:1.0.0

@@ -159,11 +159,10 @@ public interface Grapevine extends AutoCloseable {
     }
 
     /**
-     * Stops the node: {@linkplain GrapevineBuilder#drainTimeout drains} its requests, jobs and subscribers, leaves the cluster, hands
+     * Stops the node: {@linkplain #leave() leaves} the cluster, {@linkplain #drain() drains} its requests, jobs and subscribers, hands
      * over any writes made since leaving, completes all streams, and releases the port and threads. This method is idempotent.
      *
-     * <p>Stopping usually takes milliseconds; see {@code docs/operations/shutdown.md#shutdown-time} for the upper
-     * bounds.
+     * <p>Stopping usually takes milliseconds, and at most the {@linkplain GrapevineBuilder#shutdownTimeout shutdown timeout}.
      *
      * @return a {@code Mono} that completes when all resources are released. One of this node's own subscribers may
      *     also wait for it, and is signalled as soon as the port is free

@@ -41,7 +41,7 @@ import org.springframework.util.unit.DataSize;
  * @param gossip Gossip tuning and bandwidth limits.
  * @param expectedMembers Intended cluster size, from which a majority is computed. Unknown by default.
  * @param drainTimeout Maximum time that shutdown waits for running responders and workers, this instance's requests
- *     and send calls, topic subscribers, and work under leases, including scheduled runs.
+ *     and send calls, topic subscribers, and work under leases, including scheduled runs. If unset, it follows grapevine.shutdown-timeout.
  * @param storage Storage of the replicated state on disk.
  */
 @ConfigurationProperties("grapevine")
