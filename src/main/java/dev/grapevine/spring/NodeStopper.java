@@ -1,7 +1,7 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.internal.StopHook;
+import dev.grapevine.runtime.support.StopHook;
 import dev.grapevine.spring.support.PendingSends;
 import java.util.List;
 import java.util.concurrent.Executor;

@@ -1,6 +1,5 @@
 package dev.grapevine.runtime.node;
 
-import dev.grapevine.internal.StopHook;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Lifecycle;
@@ -11,6 +10,7 @@ import dev.grapevine.runtime.call.CallRuntime;
 import dev.grapevine.runtime.lease.LeaseRuntime;
 import dev.grapevine.runtime.link.PeerLinks;
 import dev.grapevine.runtime.node.ShutdownTimeouts.Cutoff;
+import dev.grapevine.runtime.support.StopHook;
 import dev.grapevine.runtime.topic.SubscriberDrain;
 import java.time.Duration;
 import java.util.Collections;

@@ -1,4 +1,4 @@
-package dev.grapevine.internal;
+package dev.grapevine.runtime.support;
 
 import reactor.core.publisher.Mono;
 

@@ -1,0 +1,123 @@
+package dev.grapevine.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.LogLines;
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.queue.WorkQueue;
+import dev.grapevine.replicated.Replicas;
+import dev.grapevine.runtime.support.StopHook;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+
+class ShutdownStepsTest {
+
+    private static final Duration LIMIT = Duration.ofMinutes(2);
+
+    private final SimulatedCluster cluster =
+            SimulatedCluster.builder().members(2).seed(1).start();
+    private final Grapevine node = cluster.node(0);
+    private final WorkQueue<String> exports = node.queue("exports", Codecs.utf8());
+
+    @BeforeEach
+    void form() {
+        cluster.awaitMembership(LIMIT);
+        cluster.await(node.ready(), LIMIT);
+    }
+
+    @Test
+    void eachStepRefusesMoreCalls() {
+        cluster.await(cluster.node(1).queue("exports", Codecs.utf8()).work(job -> Mono.empty()), LIMIT);
+        Mono<?> put = node.map("stock", Codecs.utf8()).put("a", "1");
+        List<Mono<?>> calls = List.of(node.join(), exports.send("a"), exports.enqueue("a"), put);
+
+        assertThat(calls).map(this::succeeds).containsExactly(true, true, true, true);
+        time(node.leave());
+        assertThat(calls).map(this::succeeds).containsExactly(false, true, true, true);
+        time(node.drain());
+        assertThat(calls).map(this::succeeds).containsExactly(false, false, true, true);
+        time(node.stop());
+        assertThat(calls).map(this::succeeds).containsExactly(false, false, false, false);
+    }
+
+    @Test
+    void stopLeavesBeforeItDrains() {
+        startStuckJob();
+        node.stop().subscribe();
+        cluster.advance(Duration.ofMillis(100));
+
+        assertThat(node.currentState()).isEqualTo(JoinState.LEFT);
+        assertThat(cluster.node(1).members()).hasSize(1);
+    }
+
+    @Test
+    void theTimeBetweenTwoStepsDoesNotCount() {
+        startStuckJob();
+        Duration leave = time(node.leave());
+        cluster.advance(Duration.ofMinutes(1));
+
+        assertThat(time(node.stop()).plus(leave)).isBetween(Duration.ofSeconds(20), Duration.ofSeconds(21));
+    }
+
+    @Test
+    void pendingSendsThatNeverEndStayWithinTheDeadline() {
+        startStuckJob();
+        Context hook = Context.of(StopHook.class, new StopHook(Mono.never()));
+
+        assertThat(time(node.stop().contextWrite(hook))).isBetween(Duration.ofSeconds(21), Duration.ofSeconds(22));
+    }
+
+    @Test
+    void theSummaryCountsWhatWasHandedOverAndInterrupted() {
+        startStuckJob();
+        node.leases(Replicas.all())
+                .run("a", LIMIT, lease -> Mono.never())
+                .onErrorComplete()
+                .subscribe();
+        cluster.advance(Duration.ofSeconds(1));
+
+        assertThat(summary())
+                .contains("handed over: 1 enqueued jobs")
+                .endsWith("interrupted: 1 calls under leases, 1 requests and jobs; may be lost: nothing");
+    }
+
+    @Test
+    void theSummaryCountsWhatAPartitionedMemberTakesWithIt() {
+        cluster.partition(Set.of(0), Set.of(1));
+        time(node.map("stock", Codecs.utf8()).put("a", "1"));
+        time(node.topic("orders", Codecs.utf8()).publish("a"));
+
+        assertThat(summary())
+                .endsWith("handed over: nothing; interrupted: nothing; may be lost: 1 changes to maps and queues,"
+                        + " 1 unreachable members' share of the last messages");
+    }
+
+    private void startStuckJob() {
+        time(exports.work(job -> Mono.never()));
+        time(exports.enqueue("a"));
+        cluster.advance(Duration.ofSeconds(1));
+    }
+
+    private boolean succeeds(Mono<?> call) {
+        return Boolean.TRUE.equals(
+                cluster.await(call.thenReturn(true).onErrorReturn(IllegalStateException.class, false), LIMIT));
+    }
+
+    private String summary() {
+        List<String> lines = LogLines.of("dev.grapevine.runtime.node.NodeShutdown", () -> time(node.stop()));
+        return lines.get(lines.size() - 1);
+    }
+
+    private Duration time(Mono<?> step) {
+        Duration start = cluster.time();
+        cluster.await(step, LIMIT);
+        return cluster.time().minus(start);
+    }
+}
