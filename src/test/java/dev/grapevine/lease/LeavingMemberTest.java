@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -63,6 +64,20 @@ class LeavingMemberTest {
 
             assertThat(answers).as(name).containsOnlyOnce(true).hasSizeGreaterThanOrEqualTo(members - refused);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2, 4, 6, 8, 10, 15, 20, 50})
+    void aJoinerGainsItsVoteAlthoughAPeerLeavesDuringItsInitialSync(int millis) {
+        SimulatedCluster cluster = start(2, 3);
+        cluster.grow(3);
+        cluster.advance(ofMillis(millis));
+        cluster.await(cluster.node(1).leave(), SOON);
+        cluster.stop(1);
+        cluster.advance(ofSeconds(3));
+
+        assertThat(cluster.await(cluster.node(0).leases(Replicas.majority()).once("a", SOON), SOON))
+                .isTrue();
     }
 
     @Test

@@ -121,7 +121,7 @@ final class InventorySync {
         scan.retries = 0;
         // The digests sent at link-up have already started most fetches.
         scan.retryAt = now.nanos() + (scan.missing.isEmpty() ? 0 : RETRY_NANOS);
-        recovery.reported(page.knownMembers());
+        recovery.reported(from, page.knownMembers());
         asked = from.equals(asked) ? null : asked;
         advance(from, scan, now, out);
         askNext(now, out);

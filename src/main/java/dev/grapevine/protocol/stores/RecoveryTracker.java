@@ -38,7 +38,9 @@ final class RecoveryTracker {
     /** Synced peers whose link has closed since. */
     private final Set<Origin> unlinked = new HashSet<>();
 
-    private int reportedMembers;
+    /** The latest {@link #knownMembers()} of each peer. It falls when a member leaves. */
+    private final Map<Origin, Integer> reports = new TreeMap<>();
+
     private boolean ready;
     private boolean recovered;
     private boolean left;
@@ -112,25 +114,29 @@ final class RecoveryTracker {
 
     /**
      * Returns the peers to sync with again, because this member recovers if enough of them have recovered, or learned of
-     * its replacement, meanwhile.
+     * its replacement or of a leave, meanwhile.
      */
     List<Origin> worthRescanning() {
-        return recovered || !ready || synced.size() <= size() - majority()
+        boolean areEnough = synced.size() > size() - majority();
+        return recovered || !ready
                 ? List.of()
                 : synced.values().stream()
-                        .filter(peer -> !peer.isRecovered || !isInformed(peer))
+                        .filter(peer -> (areEnough && (!peer.isRecovered || !isInformed(peer)))
+                                || reports.getOrDefault(peer.origin, 0) > census.holders())
                         .map(Peer::origin)
                         .toList();
     }
 
     /** Records a peer's {@link #knownMembers()}. */
-    void reported(int members) {
-        reportedMembers = recovered ? 0 : Math.max(reportedMembers, members);
+    void reported(Origin peer, int members) {
+        if (!recovered) {
+            reports.put(peer, members);
+        }
     }
 
     /** Returns how many members may hold state, both present and lost. */
     int knownMembers() {
-        return Math.max(census.holders(), reportedMembers);
+        return reports.values().stream().reduce(census.holders(), Math::max);
     }
 
     /**
@@ -248,6 +254,7 @@ final class RecoveryTracker {
         }
         if (ready && !recovered) {
             unlinked.removeIf(writers::hasEnded);
+            reports.keySet().removeIf(census::hasLeft);
             recovered = (isIntact && census.voters() < writers.expected())
                     || hasSyncedWithEnough()
                     || hasOutwaitedTheRest();
@@ -256,7 +263,7 @@ final class RecoveryTracker {
         if (recovered) {
             isReplacing = false;
             unlinked.clear();
-            reportedMembers = 0;
+            reports.clear();
         }
     }
 }
