@@ -109,7 +109,7 @@ public final class NodeCore {
         this.shown = step::show;
         this.swim = new SwimCore(self, settings.membership(), random, now);
         swim.setHoldingCheck(joins::isHolding);
-        this.overlay = new OverlayCore(self, settings.overlay(), random);
+        this.overlay = new OverlayCore(self, lifecycle, settings.overlay(), random);
         this.topics = new DisseminationCore(
                 self.origin(),
                 settings.dissemination(),

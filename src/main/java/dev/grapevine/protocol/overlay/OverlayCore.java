@@ -8,6 +8,7 @@ import dev.grapevine.protocol.frame.OverlayFrame;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.PeerSearch;
 import dev.grapevine.protocol.step.Time;
@@ -83,12 +84,12 @@ public final class OverlayCore {
      * @param settings the backoff and limits
      * @param random the source of randomness, used only within steps
      */
-    public OverlayCore(Member self, OverlaySettings settings, RandomGenerator random) {
+    public OverlayCore(Member self, Lifecycle lifecycle, OverlaySettings settings, RandomGenerator random) {
         this.self = self;
         this.deployment = new DeploymentGuard(self, targets);
         this.backoff = new DialBackoff(settings, random);
         this.lost = new LostMembers(settings.lostRetention().toNanos(), MAX_LOST);
-        this.view = new PartialView(self.origin(), settings, backoff, random, present, links, targets, lost);
+        this.view = new PartialView(self.origin(), lifecycle, settings, backoff, random, present, links, targets, lost);
         this.memberChanges = new MemberChangeHandler(
                 self.origin(), settings.maxPeers(), backoff, present, links, targets, lost, view);
         this.queue = new DialQueue(settings.maxDials(), targets, links, lost, view);
@@ -165,7 +166,7 @@ public final class OverlayCore {
         abandoned = new PeerSearch(
                 pending, last.incomplete(), last.cached(), last.inconclusive(), last.standalone(), last.refusals());
         seedsAwaited = false;
-        view.depart();
+        view.end();
         targets.dropSeeds();
         joinTracker.left(out);
     }

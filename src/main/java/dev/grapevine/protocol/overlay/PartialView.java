@@ -7,6 +7,8 @@ import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.OverlayFrame;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.Lifecycle;
+import dev.grapevine.protocol.step.Phase;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -40,6 +42,7 @@ final class PartialView {
     /** The maximum delay of the renewal after a healed partition. */
     private static final long RENEWAL_NANOS = 1_000_000_000L;
 
+    private final Lifecycle lifecycle;
     private final OverlaySettings settings;
     private final DialBackoff backoff;
     private final RandomGenerator random;
@@ -51,13 +54,13 @@ final class PartialView {
     private final NeighbourTracker neighbours = new NeighbourTracker();
     private final List<Origin> gone = new ArrayList<>();
     private boolean active;
-    private boolean hasLeft;
     private long nextLost;
     private int returned;
     private long returnedSince;
 
     PartialView(
             Origin self,
+            Lifecycle lifecycle,
             OverlaySettings settings,
             DialBackoff backoff,
             RandomGenerator random,
@@ -65,6 +68,7 @@ final class PartialView {
             OpenLinks links,
             DialTargets targets,
             LostMembers lost) {
+        this.lifecycle = lifecycle;
         this.settings = settings;
         this.backoff = backoff;
         this.random = random;
@@ -81,7 +85,7 @@ final class PartialView {
     }
 
     boolean hasLeft() {
-        return hasLeft;
+        return lifecycle.hasReached(Phase.LEFT);
     }
 
     /** Enters partial-view mode. */
@@ -89,7 +93,7 @@ final class PartialView {
         active = true;
         nextLost = now + backoff.slow();
         links.all().forEach(link -> link.usedAt = now);
-        if (!hasLeft) {
+        if (!hasLeft()) {
             views.enter(now, viewEffects(now, out));
         }
     }
@@ -101,18 +105,12 @@ final class PartialView {
         links.select(link -> true).forEach(link -> neighbours.up(link.origin(), out));
     }
 
-    /** Withdraws from the views because the local member is leaving. */
-    void depart() {
-        hasLeft = true;
-        end();
-    }
-
     /**
      * Keeps a member that has left linked with enough of those that remain. No view holds it any more, so it treats
      * them as neighbours without asking.
      */
     void replaceNeighbours(long now, Effects out) {
-        if (!hasLeft || !active) {
+        if (!hasLeft() || !active) {
             return;
         }
         List<OpenLink> remaining = links.select(link -> present.contains(link.origin()));
@@ -127,7 +125,7 @@ final class PartialView {
     }
 
     /** Stops seeking neighbours. Existing neighbours remain as long as their links are open. */
-    private void end() {
+    void end() {
         views.leave();
         for (DialTarget target : targets.all()) {
             target.candidate = null;
@@ -216,7 +214,7 @@ final class PartialView {
                 out.add(new Effect.Close(link.origin()));
             }
         }
-        if (hasLeft) {
+        if (hasLeft()) {
             return;
         }
         views.tick(now, viewEffects(now, out));

@@ -12,7 +12,9 @@ import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.LinkLoss;
+import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.Time;
 import java.time.Duration;
@@ -85,6 +87,7 @@ final class ClusterHarness {
         Member member;
         final SwimCore swim;
         final OverlayCore overlay;
+        private final Lifecycle lifecycle = new Lifecycle();
         final TreeMap<Origin, Node> links = new TreeMap<>();
         final TreeMap<Origin, MemberStatus> view = new TreeMap<>();
         final Map<ProtocolEvent, Long> noted = new EnumMap<>(ProtocolEvent.class);
@@ -102,7 +105,7 @@ final class ClusterHarness {
         Node(Member member) {
             this.member = member;
             this.swim = new SwimCore(member, settings, refinements, random.split(), time());
-            this.overlay = new OverlayCore(member, overlaySettings, random.split());
+            this.overlay = new OverlayCore(member, lifecycle, overlaySettings, random.split());
         }
 
         Origin origin() {
@@ -136,6 +139,7 @@ final class ClusterHarness {
         void leave() {
             step(() -> {
                 swim.leave(time(), this::carryOut);
+                lifecycle.enter(Phase.LEFT);
                 overlay.leave(this::carryOut);
             });
         }

@@ -10,6 +10,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Time;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +23,8 @@ import org.junit.jupiter.api.Test;
 /** Who died is looked for, as long as it can be found and no harder than serves. */
 class LostMembersTest {
 
-    private final OverlayCore core = new OverlayCore(member(5, 1, 5), OverlaySettings.DEFAULT, new SplittableRandom(3));
+    private final OverlayCore core =
+            new OverlayCore(member(5, 1, 5), new Lifecycle(), OverlaySettings.DEFAULT, new SplittableRandom(3));
     private final List<Effect> effects = new ArrayList<>();
     private long millis;
 

@@ -10,7 +10,9 @@ import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.LinkLoss;
+import dev.grapevine.protocol.step.Phase;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +47,8 @@ class OverlayCoreTest extends OverlayScript {
     void theYoungerOfTwoMembersDialsFirstWhateverTheirIds() {
         Member joiner = new Member(new Origin(self.id(), 2), "joiner", self.address(), "", Map.of());
         Member younger = new Member(new Origin(larger.id(), 3), "younger", larger.address(), "", Map.of());
-        OverlayCore overlay = new OverlayCore(joiner, OverlaySettings.DEFAULT, new SplittableRandom(3));
+        OverlayCore overlay =
+                new OverlayCore(joiner, new Lifecycle(), OverlaySettings.DEFAULT, new SplittableRandom(3));
         overlay.join(List.of(), false, now(), effect -> {});
         overlay.memberChanged(smaller, MemberStatus.ALIVE, now());
         overlay.memberChanged(younger, MemberStatus.ALIVE, now());
@@ -81,6 +84,7 @@ class OverlayCoreTest extends OverlayScript {
         changed(larger, MemberStatus.LEFT);
         assertThat(changed(smaller, MemberStatus.DEAD)).contains(state(JoinState.ISOLATED));
         assertThat(changed(smaller, MemberStatus.ALIVE)).contains(state(JoinState.JOINED));
+        lifecycle.enter(Phase.LEFT);
         core.leave(effects::add);
         assertThat(taken()).containsExactly(state(JoinState.LEFT));
     }
@@ -102,6 +106,7 @@ class OverlayCoreTest extends OverlayScript {
     void aMemberThatHasLeftDialsMembersImmediatelyButNoSeeds() {
         join(SEED);
         meet(smaller);
+        lifecycle.enter(Phase.LEFT);
         core.leave(effects::add);
         taken();
         assertThat(linkDown(smaller, LinkLoss.LOST)).containsExactly(new Effect.Dial(smaller.address()));

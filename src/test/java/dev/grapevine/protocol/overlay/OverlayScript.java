@@ -9,6 +9,7 @@ import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.Time;
 import java.util.ArrayList;
@@ -26,7 +27,8 @@ abstract class OverlayScript {
     final Member smaller = member(2);
     final Member larger = member(8);
     final List<Effect> effects = new ArrayList<>();
-    final OverlayCore core = new OverlayCore(self, OverlaySettings.DEFAULT, new SplittableRandom(3));
+    final Lifecycle lifecycle = new Lifecycle();
+    final OverlayCore core = new OverlayCore(self, lifecycle, OverlaySettings.DEFAULT, new SplittableRandom(3));
     long millis;
 
     static Member member(int number) {

@@ -11,6 +11,7 @@ import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Time;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +26,8 @@ class SupersededTest {
     private static final Address OTHER_SEED = new Address("seed", 2);
 
     private final Member other = member(2);
-    private final OverlayCore core = new OverlayCore(member(5), OverlaySettings.DEFAULT, new SplittableRandom(3));
+    private final OverlayCore core =
+            new OverlayCore(member(5), new Lifecycle(), OverlaySettings.DEFAULT, new SplittableRandom(3));
     private final List<Effect> effects = new ArrayList<>();
     private long millis;
 
