@@ -1,0 +1,17 @@
+package dev.grapevine.simulation;
+
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+@NullMarked
+@Tag("ci")
+class LifecycleSimulationTest {
+
+    @ParameterizedTest
+    @EnumSource
+    void aFaultInAnyPhaseLosesOnlyWhatNoReachableMemberHad(LifecycleScenario.Phase phase) {
+        Seeds.run("LifecycleSimulationTest", LifecycleScenario.CELLS, seed -> new LifecycleScenario(phase, seed).run());
+    }
+}
