@@ -240,7 +240,7 @@ final class LifecycleMember {
     boolean hasReached(LifecycleScenario.Phase phase) {
         return switch (phase) {
             case UNLINKED -> true;
-            case LINKED -> hasMetPeer;
+            case LINKED -> hasMetPeer || cluster.bytesSent(index, 0) > 0;
             case SYNCING -> ledger.catalog(index).size() > 0 || isReady();
             case SERVING -> isReady();
             case LEAVE_ANNOUNCED -> hasAnnouncedLeave || node.currentState() == JoinState.LEFT;

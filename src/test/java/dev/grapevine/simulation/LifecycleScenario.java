@@ -135,7 +135,7 @@ final class LifecycleScenario {
             while (load == Load.LEASES
                     && witness.isRunning()
                     && members.stream().filter(LifecycleMember::isRunning).count() < 2) {
-                addReady(); // only a majority adopts the jobs of a lost member
+                addReady(); // a minority adopts the jobs of a lost member only after 5 minutes
             }
             ledger.audit();
             checkInterruptedJob(subject);
