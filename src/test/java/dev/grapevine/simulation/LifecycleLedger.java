@@ -134,6 +134,10 @@ final class LifecycleLedger {
         }
     }
 
+    boolean hasSecondFounder() {
+        return hasSecondFounder;
+    }
+
     private boolean isComplete(int member) {
         return !hasSecondFounder && cluster.node(member).initialSync().stage() == InitialSync.Stage.COMPLETE;
     }

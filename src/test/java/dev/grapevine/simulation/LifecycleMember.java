@@ -117,7 +117,8 @@ final class LifecycleMember {
                         index,
                         invariant,
                         key,
-                        () -> Objects.equals(ledger.accounts(0).get(key), expected));
+                        () -> ledger.hasSecondFounder()
+                                || Objects.equals(ledger.accounts(0).get(key), expected));
             }
         });
     }

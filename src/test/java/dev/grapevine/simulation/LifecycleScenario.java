@@ -148,6 +148,7 @@ final class LifecycleScenario {
     }
 
     private LifecycleMember faultWhileJoining() {
+        cluster.advance(Duration.ofSeconds(1)); // so that the initial data is older on every clock
         LifecycleMember peer = addPeer();
         drainIfPlanned(peer);
         LifecycleMember subject = add();
