@@ -242,7 +242,7 @@ final class LifecycleMember {
         return switch (phase) {
             case UNLINKED -> true;
             case LINKED -> hasMetPeer || cluster.bytesSent(index, 0) > 0;
-            case SYNCING -> ledger.catalog(index).size() > 0 || isReady();
+            case SYNCING -> cluster.bytesSent(0, index) > 20_000 || isReady();
             case SERVING -> isReady();
             case LEAVE_ANNOUNCED -> hasAnnouncedLeave || node.currentState() == JoinState.LEFT;
             case DRAINING ->
