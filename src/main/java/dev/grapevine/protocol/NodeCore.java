@@ -609,6 +609,10 @@ public final class NodeCore {
         return swim.present();
     }
 
+    public boolean hasLeft(Origin member) {
+        return swim.status(member) == MemberStatus.LEFT;
+    }
+
     /** Returns an immutable snapshot of a store's visible entries; empty if the store does not exist. */
     public SortedTree<Siblings> entries(String store) {
         return stores.entries(store);
@@ -695,7 +699,7 @@ public final class NodeCore {
 
         @Override
         public boolean hasLeft(Origin member) {
-            return swim.status(member) == MemberStatus.LEFT;
+            return NodeCore.this.hasLeft(member);
         }
 
         @Override

@@ -2,6 +2,7 @@ package dev.grapevine.simulation;
 
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -13,5 +14,10 @@ class LifecycleSimulationTest {
     @EnumSource
     void aFaultInAnyPhaseLosesOnlyWhatNoReachableMemberHad(LifecycleScenario.Phase phase) {
         Seeds.run("LifecycleSimulationTest", LifecycleScenario.CELLS, seed -> new LifecycleScenario(phase, seed).run());
+    }
+
+    @Test
+    void aKillBetweenTheLeaveAndTheReleaseOfJobsIsNotTheirCrash() {
+        new LifecycleScenario(LifecycleScenario.Phase.LEAVE_ANNOUNCED, 127).run();
     }
 }

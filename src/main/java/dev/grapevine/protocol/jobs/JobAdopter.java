@@ -74,7 +74,7 @@ final class JobAdopter {
                 if (wait > 0) {
                     next = Math.min(next, wait);
                 } else if (budget > 0) {
-                    adopt(lane);
+                    adopt(lane, owner.releasedAt != null || context.hasLeft().test(owner.origin));
                 }
             }
         }
@@ -110,7 +110,7 @@ final class JobAdopter {
         return Math.max(orphanedAt - now, lane.changedAt - now) + turn * RANK_NANOS;
     }
 
-    private void adopt(JobLane lane) {
+    private void adopt(JobLane lane, boolean hasLeft) {
         JobOwner owner = lane.owner;
         if (owner.releasedAt == null && !owner.isReported) {
             owner.isReported = true;
@@ -121,11 +121,11 @@ final class JobAdopter {
         }
         for (; budget > 0 && !lane.due.isEmpty(); budget--) {
             JobEntry entry = lane.due.first();
-            if (entry.state.isRunning() && owner.releasedAt != null) {
+            if (entry.state.isRunning() && hasLeft) {
                 retries.interrupted(entry, entry.state.attempts() + 1);
             } else if (entry.state.isRunning()) {
                 retries.crashed(entry, entry.state.attempts() + 1);
-            } else if (mayHaveRun(entry, lane)) {
+            } else if (!hasLeft && mayHaveRun(entry, lane)) {
                 lane.suspected++;
                 retries.crashed(entry, entry.state.attempts());
             } else {
@@ -139,7 +139,6 @@ final class JobAdopter {
     private boolean mayHaveRun(JobEntry entry, JobLane lane) {
         Time lostAt = lane.owner.absentSince;
         return lostAt != null
-                && lane.owner.releasedAt == null
                 && !lane.hasSuspects()
                 && lane.suspected < SUSPECTS_PER_LANE
                 && entry.state.time() <= lostAt.wallMillis()

@@ -37,6 +37,7 @@ public final class JobCore {
      * The situation of this member.
      *
      * @param members the present members
+     * @param hasLeft tests whether a member has announced its leave, which precedes the release of its jobs
      * @param isReady whether its replica is complete, without which it starts and adopts nothing
      * @param isLeaving whether it has left or is stopping
      * @param isStoring whether its replica outlives it
@@ -45,6 +46,7 @@ public final class JobCore {
      */
     public record Context(
             Set<Origin> members,
+            Predicate<Origin> hasLeft,
             boolean isReady,
             boolean isLeaving,
             boolean isStoring,
@@ -60,7 +62,7 @@ public final class JobCore {
     private final Predicate<CallName> hasWorker;
     private final JobEffects out;
 
-    private Context context = new Context(Set.of(), false, false, false, false, false);
+    private Context context = new Context(Set.of(), member -> false, false, false, false, false, false);
     private long lastSerial;
     private long sweepAt;
 

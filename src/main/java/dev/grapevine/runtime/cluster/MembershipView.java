@@ -4,6 +4,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.runtime.support.ConflatedState;
 import dev.grapevine.runtime.support.ConflatedState.Change;
@@ -12,12 +13,15 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
 
 /** The membership as users see it. Updated on the event loop; read and subscribed to from any thread. */
 public final class MembershipView {
+
+    private Predicate<Origin> hasLeft = member -> false;
 
     /** A member with its status. */
     private record MemberState(Member member, MemberStatus status) {}
@@ -121,5 +125,14 @@ public final class MembershipView {
     public void complete() {
         members.complete();
         view.complete();
+    }
+
+    public void setLeaveCheck(Predicate<Origin> check) {
+        hasLeft = check;
+    }
+
+    /** Returns whether a member has announced its leave. Runs on the event loop. */
+    public boolean hasLeft(Origin member) {
+        return hasLeft.test(member);
     }
 }

@@ -65,6 +65,7 @@ final class NodeLoop {
         this.dispatcher = new EffectDispatcher(self.origin(), node, eventLoop, links, admission);
         node.handshake().setMembershipCheck(core::refusalOf);
         node.handshake().setDeployment(core.deployment(), environment::now);
+        node.views().members().setLeaveCheck(core::hasLeft);
         links.setPublishCapacity(core.publishCapacity());
         node.views().stores().setEntriesSource(core::entries);
         node.views().stores().setCatalogSource(core::held, core::forEachStore);

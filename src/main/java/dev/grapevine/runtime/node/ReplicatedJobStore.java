@@ -58,6 +58,7 @@ final class ReplicatedJobStore implements JobStore {
         QuorumView quorum = node.views().quorum();
         return new JobCore.Context(
                 origins,
+                node.views().members()::hasLeft,
                 node.views().currentFilling().isReady(),
                 node.status().isLeaving(),
                 node.storage().isStoring(),

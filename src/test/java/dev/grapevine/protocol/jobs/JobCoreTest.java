@@ -201,7 +201,10 @@ class JobCoreTest {
 
     private long turn(Duration after) {
         millis += after.toMillis();
-        assertThat(core.begin(store, new JobCore.Context(Set.of(SELF), true, false, false, false, false), now()))
+        assertThat(core.begin(
+                        store,
+                        new JobCore.Context(Set.of(SELF), member -> false, true, false, false, false, false),
+                        now()))
                 .isTrue();
         long next = core.advance();
         core.written(store);
