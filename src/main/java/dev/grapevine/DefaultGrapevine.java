@@ -17,6 +17,7 @@ import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.Comparison;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.KeyedCounters;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.Presence;
@@ -110,7 +111,7 @@ final class DefaultGrapevine implements Grapevine {
 
     @Override
     public Mono<Grapevine> start() {
-        return bind().then(Mono.defer(this::join)).thenReturn(this);
+        return bind().doFirst(joiner::holdWrites).then(Mono.defer(this::join)).thenReturn(this);
     }
 
     @Override
@@ -120,6 +121,11 @@ final class DefaultGrapevine implements Grapevine {
                 .next()
                 .switchIfEmpty(Mono.error(StoppedErrors::create))
                 .then(calls.announced());
+    }
+
+    @Override
+    public InitialSync initialSync() {
+        return views.initialSync();
     }
 
     @Override

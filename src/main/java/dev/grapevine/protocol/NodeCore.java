@@ -305,7 +305,7 @@ public final class NodeCore {
                 rumors.received(peer, operations, out);
             }
         } else if (frame instanceof StoreList list) {
-            stores.receive(peer, list);
+            stores.receive(peer, list, now);
             capabilities.infer(peer, false);
             relays.updateZone(peer);
         } else if (frame instanceof Relayed relayed) {

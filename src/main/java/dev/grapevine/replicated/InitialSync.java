@@ -20,15 +20,17 @@ public final class InitialSync {
         /** The node has received everything that a peer held, or it found no peer. */
         COMPLETE,
         /**
-         * The sync exceeded its timeout, or the only peer with the missing data left or lost it. That data still arrives in the
-         * background if a member has it.
+         * The sync exceeded its timeout, the only peer with the missing data left or lost it, or the source was incomplete
+         * itself. That data still arrives in the background if a member has it; within an hour, that completes the sync.
          */
         TIMED_OUT
     }
 
     private final Filling progress;
+    private final List<String> unmetConditions;
 
-    private InitialSync(Filling progress) {
+    private InitialSync(Filling progress, List<String> unmetConditions) {
+        this.unmetConditions = List.copyOf(unmetConditions);
         this.progress = Objects.requireNonNull(progress, "progress");
     }
 
@@ -39,7 +41,29 @@ public final class InitialSync {
      * @return the same progress
      */
     public static InitialSync from(Filling progress) {
-        return new InitialSync(progress);
+        return from(progress, List.of());
+    }
+
+    /**
+     * Like {@link #from(Filling)}, with the conditions that the node is waiting for.
+     *
+     * @param progress the progress
+     * @param unmetConditions the value of {@link #unmetConditions()}
+     * @return the same progress
+     */
+    public static InitialSync from(Filling progress, List<String> unmetConditions) {
+        return new InitialSync(progress, unmetConditions);
+    }
+
+    /**
+     * Names the conditions of readiness that the node is waiting for, or was when its sync timed out. They explain
+     * the progress, and {@link #equals} ignores them.
+     *
+     * @return names such as {@code seeds}, {@code data} or {@code vote}, to which later releases may add; empty once the
+     *     sync is complete
+     */
+    public List<String> unmetConditions() {
+        return unmetConditions;
     }
 
     /** {@return the current stage} */
@@ -100,6 +124,6 @@ public final class InitialSync {
     @Override
     public String toString() {
         return "InitialSync[stage=" + stage() + ", missing=" + missing() + ", entries=" + entries() + ", expected="
-                + expected() + "]";
+                + expected() + (unmetConditions.isEmpty() ? "" : ", unmetConditions=" + unmetConditions) + "]";
     }
 }

@@ -169,6 +169,8 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * <p>An entry with a time to live restarts its own duration. Returning an unchanged value is a {@link #touch}.
      * Without a time to live it writes nothing, unless it resolves concurrent values.
      *
+     * <p>On a joining node, the call waits for the initial sync, like {@link #remove(Object)}.
+     *
      * @param key the key
      * @param change receives the current value, or null, and returns the new value, or null to remove the key. It is
      *     retried if the key changes in the meantime. It must not wait for another update of this map, because updates
@@ -185,6 +187,9 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * Removes a key, if present.
      *
      * <p>Another member's write that has not arrived yet is not removed, and makes the key reappear.
+     *
+     * <p>On a joining node, the call waits for the initial sync. It fails with {@link IllegalStateException} if the node
+     * leaves first, or is still not ready after {@code readyTimeout}.
      *
      * @param key the key
      * @return a {@code Mono} that removes the key on subscription; it completes and fails like {@link #put(Object,

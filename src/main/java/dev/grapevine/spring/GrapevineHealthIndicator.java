@@ -6,6 +6,7 @@ import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
+import java.util.List;
 import org.springframework.boot.health.contributor.AbstractReactiveHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.Status;
@@ -46,6 +47,10 @@ public final class GrapevineHealthIndicator extends AbstractReactiveHealthIndica
         NodeState state = grapevine.state();
         builder.withDetail("cluster", grapevine.cluster()).withDetail("state", state);
         grapevine.currentStorage().ifPresent(storage -> builder.withDetail("storage", storage));
+        List<String> unmet = grapevine.initialSync().unmetConditions();
+        if (!unmet.isEmpty()) {
+            builder.withDetail("unmetConditions", unmet);
+        }
         return switch (state) {
             case NEW, BOUND, LEFT -> Mono.just(builder.outOfService().build());
             case STOPPED -> Mono.just(builder.down().build());

@@ -166,6 +166,9 @@ final class AntiEntropyWire {
         }
         out.writeBoolean(list.refused());
         out.writeBoolean(list.behind());
+        if (list.incompleteMillis() > 0) {
+            out.writeVarint(list.incompleteMillis(), "incomplete");
+        }
         out.close(body);
     }
 
@@ -179,7 +182,8 @@ final class AntiEntropyWire {
         }
         boolean refused = in.remaining() > 0 && in.readBoolean("refused");
         boolean behind = in.remaining() > 0 && in.readBoolean("behind");
-        return new StoreList(ready, ValueWire.listOf(stores), refused, behind);
+        long incomplete = in.remaining() > 0 ? in.readVarint("incomplete") : 0;
+        return new StoreList(ready, ValueWire.listOf(stores), refused, behind, incomplete);
     }
 
     static StateRequest readRequest(WireReader in) {

@@ -2,6 +2,7 @@ package dev.grapevine.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Grapevine;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
@@ -96,6 +97,15 @@ class GrapevineHealthIndicatorTest {
         grapevine.filling = Filling.FILLED;
         assertThat(health().getStatus()).isEqualTo(Status.UP);
         assertThat(health.getDetails()).doesNotContainKey("filling");
+    }
+
+    @Test
+    void theDetailsNameTheUnmetConditions() {
+        Grapevine node = Grapevine.builder("shop").build();
+        StepVerifier.create(new GrapevineHealthIndicator(node).health().delayUntil(result -> node.stop()))
+                .assertNext(
+                        result -> assertThat(result.getDetails()).containsEntry("unmetConditions", List.of("started")))
+                .verifyComplete();
     }
 
     @Test

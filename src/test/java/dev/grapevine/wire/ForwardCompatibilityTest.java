@@ -67,7 +67,8 @@ class ForwardCompatibilityTest {
     void aStoreListThatEndsWithItsRefusalIsNotBehind() {
         WireBytes wire = WireBytes.frame()
                 .typed(FrameType.STORE_LIST, WireBytes.part().raw(0).number(0).raw(1));
-        assertThat(codec.decode(wire.buffer()).frames()).containsExactly(new StoreList(false, List.of(), true, false));
+        assertThat(codec.decode(wire.buffer()).frames())
+                .containsExactly(new StoreList(false, List.of(), true, false, 0));
     }
 
     @Test

@@ -169,7 +169,7 @@ public sealed interface Effect {
     record StaleEntriesDropped(String store, int count) implements OfStore {}
 
     /** The progress of the initial sync changed. */
-    record FillingChanged(Filling filling) implements OfStore {}
+    record FillingChanged(Filling filling, List<String> unmetConditions) implements OfStore {}
 
     /**
      * Completes an {@link Input.Confirm}.

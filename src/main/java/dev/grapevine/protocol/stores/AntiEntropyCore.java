@@ -70,6 +70,7 @@ public final class AntiEntropyCore {
     private final InventorySync inventories;
     private final HorizonPublisher horizons;
     private final PeerCapabilities capabilities;
+    private final EarlyRemovals earlyRemovals;
     private long prunedAt;
 
     /**
@@ -115,6 +116,7 @@ public final class AntiEntropyCore {
         this.inventories = new InventorySync(stores, recovery);
         this.clocks = new ClockSkewDetector(settings.maxDrift().toMillis());
         this.localWriter = new LocalWriter(self, settings, stores, links);
+        this.earlyRemovals = new EarlyRemovals(stores, localWriter);
         this.horizons = new HorizonPublisher(stores, tombstones, localWriter, clock, now);
         this.frames = new StoreFrameHandler(inventories, stores, readiness, confirmations, clocks, links);
     }
@@ -208,6 +210,9 @@ public final class AntiEntropyCore {
      * @return the operations
      */
     public List<Operation> write(String name, List<Input.Write> writes, Time now, Effects out) {
+        if (!readiness.hasData()) {
+            writes.forEach(write -> earlyRemovals.record(write, now));
+        }
         return localWriter.write(name, writes, now, out);
     }
 
@@ -241,11 +246,17 @@ public final class AntiEntropyCore {
      */
     public void greet(Origin peer, Time now, Effects out) {
         readiness.linkUp(peer, now);
-        out.add(new Effect.Send(peer, Lane.DATA, storeList()));
+        out.add(new Effect.Send(peer, Lane.DATA, storeList(now)));
     }
 
-    private StoreList storeList() {
-        return stores.list(readiness.filling().isReady(), readiness.isRefused(), readiness.isBehind());
+    private StoreList storeList(Time now) {
+        InitialSyncTracker.Flags flags = readiness.flags();
+        return new StoreList(
+                readiness.filling().isReady(),
+                stores.list(),
+                flags.refused(),
+                flags.behind(),
+                readiness.incompleteMillis(now));
     }
 
     /** Sends the digest of every store to a newly linked peer. */
@@ -277,8 +288,8 @@ public final class AntiEntropyCore {
     }
 
     /** Handles a peer's list of stores. */
-    public void receive(Origin from, StoreList list) {
-        readiness.list(from, list);
+    public void receive(Origin from, StoreList list, Time now) {
+        readiness.list(from, list, now);
     }
 
     /** Handles a frame. An invalid frame is rejected as a whole and has no effect on the state. */
@@ -389,6 +400,9 @@ public final class AntiEntropyCore {
         stores.askToProceed(out);
         stores.compact(links.isEmpty(), now);
         horizons.tick(now, out);
+        if (readiness.incompleteMillis(now) > 0) {
+            advanceInitialSync(new PeerSearch(false, false, List.of()), peer -> true, now, out);
+        }
     }
 
     /** Returns whether some of the data that a linked peer held when its link opened may still be missing. */
@@ -409,7 +423,10 @@ public final class AntiEntropyCore {
 
     /** Returns what is known about the members that are not present. */
     public Effect.AbsenceChanged absence() {
-        return new Effect.AbsenceChanged(recovery.opposingMembers(), census.mayBeStale(), readiness.awaitedMembers());
+        boolean awaits =
+                isInInitialSync() && !isInGracePeriod() && readiness.unmet().contains(ReadinessCondition.STORED_STATE);
+        return new Effect.AbsenceChanged(
+                recovery.opposingMembers(), census.mayBeStale(), awaits ? recovery.unaccountedMembers() : 0);
     }
 
     /** Returns whether the initial sync is in progress: this member has joined but is not ready yet. */
@@ -419,7 +436,7 @@ public final class AntiEntropyCore {
 
     /** Returns whether the initial sync is in progress and has no ready peer to sync from. */
     public boolean lacksReadyPeer() {
-        return readiness.lacksReadyPeer();
+        return isInInitialSync() && !readiness.hasReadyPeer();
     }
 
     /** Returns whether the initial sync is in progress, from a peer that was ready before it linked. */
@@ -429,7 +446,7 @@ public final class AntiEntropyCore {
 
     /** Returns whether readiness is waiting for unreached peers, as of the latest {@link #advanceInitialSync}. */
     public boolean isInGracePeriod() {
-        return readiness.isInGracePeriod();
+        return readiness.unmet().contains(ReadinessCondition.GRACE_PERIOD);
     }
 
     /**
@@ -438,26 +455,27 @@ public final class AntiEntropyCore {
      * @param knowsMembers tests whether all members that a peer knows are known locally
      */
     public void advanceInitialSync(PeerSearch search, Predicate<Origin> knowsMembers, Time now, Effects out) {
-        boolean wasRefused = readiness.isRefused();
-        boolean wasBehind = readiness.isBehind();
-        boolean lacksState = !search.standalone() && census.lacksStoredState(readiness.hasReadyPeer());
-        if (writers.expected() > 0) {
-            readiness.await(lacksState ? recovery.unaccountedMembers() : 0, !links.isEmpty() && !recovery.votes());
-        }
-        boolean changed = readiness.evaluate(
+        InitialSyncTracker.Flags announced = readiness.flags();
+        boolean expects = writers.expected() > 0;
+        boolean lacksState = expects && !search.standalone() && census.lacksStoredState(readiness.hasReadyPeer());
+        InitialSyncTracker.Cluster cluster = new InitialSyncTracker.Cluster(
                 search,
                 knowsMembers.and(peer -> !inventories.isPending(peer)),
-                now,
-                (peer, name) -> stores.open(name, now).sync().requestDigest(peer, out));
+                lacksState ? recovery.unaccountedMembers() : 0,
+                expects && !links.isEmpty() && !recovery.votes());
+        boolean changed = readiness.evaluate(
+                cluster, now, (peer, name) -> stores.open(name, now).sync().requestDigest(peer, out));
         if (readiness.hasData() && !recovery.isReady()) {
+            earlyRemovals.repeat(now, out);
             recovery.ready();
         }
         if (changed) {
-            out.add(new Effect.FillingChanged(readiness.filling()));
+            List<String> unmet =
+                    readiness.unmet().stream().map(ReadinessCondition::label).toList();
+            out.add(new Effect.FillingChanged(readiness.filling(), unmet));
         }
-        if ((changed && (readiness.filling().isReady() || readiness.isRefused() != wasRefused))
-                || readiness.isBehind() != wasBehind) {
-            StoreList list = storeList();
+        if ((changed && readiness.filling().isReady()) || !readiness.flags().equals(announced)) {
+            StoreList list = storeList(now);
             links.forEach(peer -> out.add(new Effect.Send(peer, Lane.DATA, list)));
         }
     }

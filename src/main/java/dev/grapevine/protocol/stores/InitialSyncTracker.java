@@ -1,5 +1,16 @@
 package dev.grapevine.protocol.stores;
 
+import static dev.grapevine.protocol.stores.ReadinessCondition.ACCEPTED;
+import static dev.grapevine.protocol.stores.ReadinessCondition.COMPLETE_SOURCE;
+import static dev.grapevine.protocol.stores.ReadinessCondition.DATA;
+import static dev.grapevine.protocol.stores.ReadinessCondition.GRACE_PERIOD;
+import static dev.grapevine.protocol.stores.ReadinessCondition.LOST_SOURCE;
+import static dev.grapevine.protocol.stores.ReadinessCondition.MEMBERS;
+import static dev.grapevine.protocol.stores.ReadinessCondition.SEEDS;
+import static dev.grapevine.protocol.stores.ReadinessCondition.STARTED;
+import static dev.grapevine.protocol.stores.ReadinessCondition.STORED_STATE;
+import static dev.grapevine.protocol.stores.ReadinessCondition.VOTE;
+
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.membership.Origin;
@@ -10,7 +21,7 @@ import dev.grapevine.protocol.step.Filling.Stage;
 import dev.grapevine.protocol.step.PeerSearch;
 import dev.grapevine.protocol.step.Time;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.EnumSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,25 +34,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the initial sync, and decides when this member has the data that the others held when it joined.
+ * Evaluates the {@link ReadinessCondition}s, which decide when this member has the data that the others held when it
+ * joined: that of one complete peer or, if there is none, that of every peer that it has had a link to.
  *
- * <p>The member is ready when it has applied everything that one ready peer had. If no peer is ready, as when all
- * members start at the same time, it must have applied what each linked peer had. A peer of version 0.1.0 sends no list
- * of its stores. It counts as not ready, and its digests count as complete one second after the last one.
- *
- * <p>Without a ready peer, the cluster may be behind an unreached address. The node therefore waits for a grace period,
- * and for as long as it or a linked peer is refused. A member with a new directory also waits for the expected members
- * that may have the stored state.
- *
- * <p>Data that a peer announced is still awaited after its link has closed, because the peer may only be paused. A
- * member that was ready before it linked replaces such a peer; one that became ready later may lack the same data. A
- * member without a ready peer also waits for the peers that are behind in this way, or are syncing from a ready one.
- *
- * <p>Readiness lets a deploy stop the next member, so a member that has the data briefly waits for its vote.
+ * <p>A member that times out is ready but incomplete, as are those that sync from it. It completes if the data arrives
+ * within {@link #INCOMPLETE_FOR}. After that the data counts as lost, or every later deploy would inherit the mark.
  */
 final class InitialSyncTracker {
 
-    private static final long QUIET_NANOS = 1_000_000_000L;
+    static final Duration INCOMPLETE_FOR = Duration.ofHours(1);
     private static final Duration VOTE_WAIT = Duration.ofSeconds(2);
 
     /** The local state of the stores. */
@@ -53,43 +54,35 @@ final class InitialSyncTracker {
         long entries(String store);
     }
 
+    /**
+     * What the other protocols contribute to an evaluation.
+     *
+     * @param knowsAllOf tests whether all members and stores that a peer knows are known locally
+     * @param awaited the number of further members that may have the stored state
+     */
+    record Cluster(PeerSearch search, Predicate<Origin> knowsAllOf, int awaited, boolean lacksVote) {}
+
+    /** The flags of this member's {@link StoreList}. Those of peers are not passed on, or all would wait for each other. */
+    record Flags(boolean refused, boolean behind) {}
+
     private final AntiEntropySettings settings;
     private final LocalState stores;
-    private final TreeMap<Origin, Peer> peers = new TreeMap<>();
+    private final TreeMap<Origin, SyncSource> peers = new TreeMap<>();
 
     /** The peers whose links closed before their data had arrived. */
-    private final TreeMap<Origin, Peer> lost = new TreeMap<>();
+    private final TreeMap<Origin, SyncSource> lost = new TreeMap<>();
 
-    /** The peer whose stores this member waits for: the first one that was ready. */
-    private @Nullable Origin reference;
+    /** The only peer whose stores this member waits for: the first one that was complete. */
+    private @Nullable SyncSource reference;
 
+    private Set<ReadinessCondition> unmet = EnumSet.of(STARTED);
     private Filling filling = Filling.SEEKING;
+    private Flags flags = new Flags(false, false);
+    private boolean sawRefusal;
     private long timeoutFrom;
     private long graceFrom;
-    private boolean inGracePeriod;
-    private boolean joined;
-    private boolean ownDialsRefused;
-    private boolean sawRefusal;
-    private boolean behind;
-    private int awaited;
-    private boolean lacksVote;
-    private boolean hasData;
-    private long hasDataFrom;
-
-    /** The data that a linked peer held when its link opened. */
-    private static final class Peer {
-        /** The first context that it reported for each store, so that later writes do not delay readiness. */
-        private final Map<String, CausalContext> contexts = new TreeMap<>();
-
-        private @Nullable StoreList list;
-        private long lastDigestAt;
-        private boolean wasReady;
-        private boolean hasEnded;
-
-        private Peer(long now) {
-            lastDigestAt = now;
-        }
-    }
+    private long voteFrom;
+    private long incompleteUntil;
 
     InitialSyncTracker(AntiEntropySettings settings, LocalState stores) {
         this.settings = settings;
@@ -100,286 +93,283 @@ final class InitialSyncTracker {
         return filling;
     }
 
+    Set<ReadinessCondition> unmet() {
+        return unmet;
+    }
+
+    Flags flags() {
+        return flags;
+    }
+
     /** Returns whether this member has joined and is not ready yet. */
     boolean isInProgress() {
-        return joined && !filling.isReady();
-    }
-
-    boolean lacksReadyPeer() {
-        return isInProgress() && reference == null;
-    }
-
-    boolean joinsRunningCluster() {
-        return isInProgress() && reference != null && Objects.requireNonNull(peers.get(reference)).wasReady;
-    }
-
-    boolean isInGracePeriod() {
-        return inGracePeriod;
-    }
-
-    /**
-     * Returns whether refusals of its own dials keep this node unready. Those of peers are not passed on, or nodes
-     * would wait for each other forever.
-     */
-    boolean isRefused() {
-        return ownDialsRefused;
-    }
-
-    /** Returns whether this member knows of data that it lacks. Like a refusal, a peer's report is not passed on. */
-    boolean isBehind() {
-        return behind;
+        return !unmet.contains(STARTED) && !filling.isReady();
     }
 
     boolean hasReadyPeer() {
-        return reference != null;
+        return reference != null || peers.values().stream().anyMatch(SyncSource::isReady);
     }
 
-    /** Sets the number of further members to sync with, and whether this member has yet to gain its vote. */
-    void await(int members, boolean vote) {
-        awaited = members;
-        lacksVote = vote;
+    boolean joinsRunningCluster() {
+        return isInProgress() && sources().anyMatch(peer -> peer.wasReady);
     }
 
     /** Returns whether this member is ready, or only waits for its vote. */
     boolean hasData() {
-        return hasData || filling.isReady();
+        return filling.isReady() || unmet.contains(VOTE);
     }
 
-    /** Returns for how many members this one is still waiting after the grace period. */
-    int awaitedMembers() {
-        return joined && !hasData() && !inGracePeriod ? awaited : 0;
+    /** Returns for how much longer this member counts as ready but incomplete, or 0. */
+    long incompleteMillis(Time now) {
+        return filling.stage() == Stage.TIMED_OUT ? Math.max(0, incompleteUntil - now.nanos()) / 1_000_000 : 0;
+    }
+
+    private boolean isTracking(Time now) {
+        return !filling.isReady() || incompleteMillis(now) > 0;
     }
 
     void join(Time now) {
-        joined = true;
+        unmet = EnumSet.noneOf(ReadinessCondition.class);
         timeoutFrom = now.nanos();
         graceFrom = now.nanos();
     }
 
-    void linkUp(Origin peer, Time now) {
-        if (!filling.isReady()) {
-            peers.put(peer, new Peer(now.nanos()));
+    void linkUp(Origin origin, Time now) {
+        if (isTracking(now)) {
+            peers.put(origin, new SyncSource(origin, now));
         }
     }
 
     void linkDown(Origin origin, Time now) {
         graceFrom = now.nanos();
-        Peer peer = peers.remove(origin);
-        if (peer != null && peer.list != null && (reference == null || origin.equals(reference))) {
-            lost.put(origin, peer);
-        }
-        if (origin.equals(reference)) {
-            reference = null;
-            peers.forEach(this::refer);
+        SyncSource peer = peers.remove(origin);
+        if (peer != null && (reference == null || peer.equals(reference))) {
+            lost.putIfAbsent(origin, peer);
+            reference = peers.values().stream()
+                    .filter(SyncSource::isComplete)
+                    .findFirst()
+                    .orElse(null);
         }
     }
 
     /** Records that a member has left, and will not return with its data. */
     void left(Origin member) {
-        Peer peer = peers.getOrDefault(member, lost.get(member));
-        if (peer != null) {
-            peer.hasEnded = true;
-        }
+        Stream.of(peers.get(member), lost.get(member)).filter(Objects::nonNull).forEach(peer -> peer.hasEnded = true);
     }
 
-    void list(Origin from, StoreList list) {
-        Peer peer = peers.get(from);
+    void list(Origin from, StoreList list, Time now) {
+        SyncSource peer = peers.get(from);
         if (peer != null) {
-            peer.wasReady |= peer.list == null && list.ready();
-            peer.list = list;
-            lost.remove(from);
-            refer(from, peer);
-        }
-    }
-
-    private void refer(Origin origin, Peer peer) {
-        if (reference == null && peer.list != null && peer.list.ready()) {
-            reference = origin;
+            SyncSource earlier = Objects.requireNonNullElse(lost.remove(from), peer);
+            // What a peer first reports after this member's timeout may be this member's own mark.
+            peer.lacksData = list.lacksData() && (!filling.isReady() || earlier.lacksData);
+            peer.hasEnded |= earlier.hasEnded;
+            peer.listed(list, now);
+            reference = reference == null && peer.isComplete() ? peer : reference;
         }
     }
 
     /** Records a peer's digest of a store. */
     void digest(Origin from, String store, CausalContext context, Time now) {
-        Peer peer = peers.get(from);
-        boolean counts = reference == null || from.equals(reference) || (peer != null && peer.list == null);
-        if (peer != null && counts && peer.contexts.putIfAbsent(store, context) == null) {
-            peer.lastDigestAt = now.nanos();
+        SyncSource peer = peers.get(from);
+        if (peer != null && (reference == null || peer.equals(reference) || peer.list == null)) {
+            peer.digest(store, context, now);
+            // A peer with the writes of one that never listed its stores replaces it, as after a restart from storage.
+            lost.values()
+                    .removeIf(other -> other.list == null
+                            && context.runs().get(other.origin) > 0
+                            && !stores.hasApplied(store, context));
         }
     }
 
     /**
-     * Re-evaluates the progress of the initial sync.
+     * Re-evaluates the conditions, and returns whether they or the progress have changed.
      *
-     * @param search the progress of peer discovery
-     * @param knowsAllOf tests whether all members and stores that a peer knows are known locally
-     * @param now the current time
      * @param ask called with a peer and a store whose digest is overdue
-     * @return whether the progress has changed
      */
-    boolean evaluate(PeerSearch search, Predicate<Origin> knowsAllOf, Time now, BiConsumer<Origin, String> ask) {
-        if (!joined || filling.isReady()) {
+    boolean evaluate(Cluster cluster, Time now, BiConsumer<Origin, String> ask) {
+        if (unmet.contains(STARTED) || !isTracking(now)) {
             return false;
         }
-        Filling before = filling;
-        if (!hasData) {
-            filling = evaluateData(search, knowsAllOf, now, ask);
-            hasData = filling.equals(Filling.FILLED);
-            hasDataFrom = now.nanos();
+        Progress progress = new Progress();
+        if (!unmet.contains(VOTE)) {
+            voteFrom = now.nanos();
+            if (!filling.isReady()) {
+                checkSearch(cluster.search, progress, now);
+            }
+            if (!progress.unmet.contains(ACCEPTED)) {
+                sources().forEach(peer -> peer.askForOverdueDigests(now, ask));
+                checkData(cluster, progress, now);
+            }
         }
-        if (hasData) {
-            filling = lacksVote && !hasPassed(VOTE_WAIT, hasDataFrom, now) ? before : Filling.FILLED;
+        if (filling.isReady() && !progress.unmet.isEmpty()) {
+            return false;
         }
-        if (filling.isReady()) {
+        if (progress.unmet.isEmpty()
+                && !filling.isReady()
+                && cluster.lacksVote
+                && !hasPassed(VOTE_WAIT, voteFrom, now)) {
+            progress.unmet.add(VOTE);
+        }
+        Filling next = progress.filling(stage(progress.unmet, now));
+        boolean changed = !next.equals(filling) || !progress.unmet.equals(unmet);
+        filling = next;
+        unmet = progress.unmet;
+        boolean behind = hasReadyPeer()
+                || !lost.isEmpty()
+                || (unmet.contains(DATA) && sources().anyMatch(peer -> peer.list == null && peer.isQuiet(now)));
+        flags = new Flags(unmet.contains(ACCEPTED) && !cluster.search.refusals().isEmpty(), behind && !hasData());
+        if (unmet.isEmpty()) {
             peers.clear();
             lost.clear();
+        } else if (filling.isReady()) {
+            markIncomplete(now);
         }
-        behind = !hasData() && (reference != null || !lost.isEmpty());
-        return !filling.equals(before);
+        return changed;
     }
 
-    private Filling evaluateData(
-            PeerSearch search, Predicate<Origin> knowsAllOf, Time now, BiConsumer<Origin, String> ask) {
-        List<String> refusals = reference == null && !settings.readyWhenRefused() ? refusals(search) : List.of();
-        boolean refused = !refusals.isEmpty();
-        ownDialsRefused = refused && !search.refusals().isEmpty();
+    private void checkSearch(PeerSearch search, Progress progress, Time now) {
+        boolean isFirst = !hasReadyPeer();
+        if (isFirst && !settings.readyWhenRefused()) {
+            refusals(search).forEach(refusal -> progress.add(ACCEPTED, refusal));
+        }
+        boolean refused = progress.unmet.contains(ACCEPTED);
         sawRefusal |= refused;
         if (refused || search.pending()) {
             graceFrom = now.nanos(); // a slow first attempt must not use up the time for retries
         }
-        boolean awaitsRetry = search.cached() && !settings.readyGracePeriod().isZero();
-        inGracePeriod = reference == null
-                && !refused
-                && (search.incomplete() || sawRefusal) // a peer that was just accepted has yet to introduce its cluster
-                && (awaitsRetry || !hasPassed(settings.readyGracePeriod(), graceFrom, now));
-        if (refused || (reference == null && search.inconclusive())) {
+        if (refused || (isFirst && search.inconclusive())) {
             timeoutFrom = now.nanos(); // once it is accepted or has its seeds, the node still needs time to sync
         }
-        if (refused) {
-            return new Filling(Stage.SEEKING, refusals, 0, 0);
+        if (!refused && reference == null && search.pending() && (isFirst || !search.inconclusive())) {
+            progress.unmet.add(SEEDS);
         }
-        return progress(inGracePeriod || (reference == null && search.pending()), knowsAllOf, now, ask);
+        boolean awaitsRetry = search.cached() && !settings.readyGracePeriod().isZero();
+        if (isFirst
+                && !refused
+                && (search.incomplete() || sawRefusal) // a peer that was just accepted has yet to introduce its cluster
+                && (awaitsRetry || !hasPassed(settings.readyGracePeriod(), graceFrom, now))) {
+            progress.unmet.add(GRACE_PERIOD);
+        }
     }
 
     /** Returns this node's own refusals or, if there are none, the peers that report one. */
-    private List<String> refusals(PeerSearch search) {
-        Stream<String> refusals = search.refusals().isEmpty()
-                ? peers.entrySet().stream()
-                        .filter(peer -> peer.getValue().list != null
-                                && peer.getValue().list.refused())
-                        .map(peer -> "Peer " + peer.getKey() + " is refused by the cluster; see its log")
+    private Stream<String> refusals(PeerSearch search) {
+        return search.refusals().isEmpty()
+                ? sources()
+                        .filter(peer -> peer.list != null && peer.list.refused())
+                        .map(peer -> "Peer " + peer.origin + " is refused by the cluster; see its log")
                 : search.refusals().stream();
-        return refusals.limit(Filling.MAX_MISSING).toList();
     }
 
-    private Filling progress(
-            boolean searching, Predicate<Origin> knowsAllOf, Time now, BiConsumer<Origin, String> ask) {
-        Progress progress = new Progress();
-        peers.forEach((origin, peer) -> {
-            if (reference == null || origin.equals(reference)) {
-                evaluate(origin, peer, progress, now, ask);
+    private void checkData(Cluster cluster, Progress progress, Time now) {
+        sources().forEach(peer -> {
+            // Version 0.1.0 sends no list. Unlike a peer that has failed, it does send its members.
+            if (peer.list == null && !(peer.isQuiet(now) && cluster.knowsAllOf.test(peer.origin))) {
+                progress.add(DATA, "the stores of " + peer.origin);
             }
+            peer.owed(stores).forEach(held -> progress.add(DATA, held));
         });
-        if (awaited > 0) {
-            progress.missing.add(awaited + " more of the expected members, which may have the stored state");
+        if (cluster.awaited > 0) {
+            progress.add(
+                    STORED_STATE, cluster.awaited + " more of the expected members, which may have the stored state");
         }
-        boolean onlyLost = progress.missing.isEmpty() && !searching;
-        if (joinsRunningCluster()) {
-            lost.clear();
+        // A peer that became ready after it linked may lack the same data as this member.
+        lost.values().removeIf(peer -> (reference != null && reference.wasReady) || hasDelivered(peer, progress));
+        if (progress.unmet.isEmpty()) {
+            sources()
+                    .limit(1)
+                    .filter(peer -> !cluster.knowsAllOf.test(peer.origin))
+                    .forEach(peer -> progress.add(MEMBERS, "the members and stores of " + peer.origin));
         }
-        lost.values().removeIf(peer -> hasDelivered(peer, progress));
-        lost.forEach((origin, peer) -> peer.hasEnded |= hasRestarted(origin));
-        if (reference == null) {
-            peers.forEach((origin, peer) -> {
-                if (peer.list != null && peer.list.behind()) {
-                    progress.missing.add("the data that " + origin + " is waiting for");
-                }
-            });
-        }
-        if (progress.missing.isEmpty() && !searching) {
-            Origin source = reference != null || peers.isEmpty() ? reference : peers.firstKey();
-            if (source == null || knowsAllOf.test(source)) {
-                return Filling.FILLED;
-            }
-            progress.missing.add("the members and stores of " + source);
-        }
-        boolean hopeless = onlyLost && !lost.isEmpty() && lost.values().stream().allMatch(peer -> peer.hasEnded);
-        if (hopeless || hasPassed(settings.readyTimeout(), timeoutFrom, now)) {
-            return progress.filling(Stage.TIMED_OUT);
-        }
-        return progress.filling(peers.isEmpty() && lost.isEmpty() && awaited == 0 ? Stage.SEEKING : Stage.FILLING);
-    }
-
-    /** A later run has all that is left of an earlier one's data. */
-    private boolean hasRestarted(Origin origin) {
-        return peers.keySet().stream().anyMatch(run -> run.id().equals(origin.id()) && run.epoch() > origin.epoch());
+        lacking().forEach(peer -> progress.add(COMPLETE_SOURCE, "the data that " + peer.origin + " is waiting for"));
     }
 
     /** Adds what a lost peer still owes. Without its digest of a store, only the number of entries is known. */
-    private boolean hasDelivered(Peer peer, Progress progress) {
-        boolean delivered = true;
-        for (StoreList.Held held : Objects.requireNonNull(peer.list).stores()) {
-            CausalContext context = peer.contexts.get(held.name());
-            boolean arrived = context != null
-                    ? stores.hasApplied(held.name(), context)
-                    : reference != null || stores.entries(held.name()) >= held.entries();
-            if (!arrived) {
-                progress.add(held.name(), stores.entries(held.name()), held.entries());
-                delivered = false;
-            }
+    private boolean hasDelivered(SyncSource peer, Progress progress) {
+        peer.hasEnded |= peers.keySet().stream()
+                .anyMatch(run -> run.id().equals(peer.origin.id()) && run.epoch() > peer.origin.epoch());
+        List<StoreList.Held> owed = peer.owed(stores).stream()
+                .filter(held -> peer.hasDigest(held.name())
+                        || (reference == null && stores.entries(held.name()) < held.entries()))
+                .toList();
+        owed.forEach(held -> progress.add(LOST_SOURCE, held));
+        if (peer.list == null && reference == null) {
+            progress.add(LOST_SOURCE, "the stores of " + peer.origin);
         }
-        return delivered;
+        return owed.isEmpty() && (reference != null || (peer.list != null && !peer.lacksData));
+    }
+
+    private Stage stage(Set<ReadinessCondition> conditions, Time now) {
+        if (conditions.isEmpty()) {
+            return Stage.FILLED;
+        } else if (conditions.contains(ACCEPTED)) {
+            return Stage.SEEKING;
+        } else if (!conditions.contains(VOTE)
+                && (isHopeless(conditions) || hasPassed(settings.readyTimeout(), timeoutFrom, now))) {
+            return Stage.TIMED_OUT;
+        }
+        return peers.isEmpty() && lost.isEmpty() && !conditions.contains(STORED_STATE) ? Stage.SEEKING : Stage.FILLING;
+    }
+
+    /** Returns whether all that is missing is with peers that have ended, or was already awaited in vain by another. */
+    private boolean isHopeless(Set<ReadinessCondition> conditions) {
+        boolean haveEnded = !lost.isEmpty() && lost.values().stream().allMatch(peer -> peer.hasEnded);
+        return EnumSet.of(LOST_SOURCE, COMPLETE_SOURCE).containsAll(conditions)
+                && (haveEnded || (!conditions.contains(LOST_SOURCE) && lacking().anyMatch(SyncSource::isReady)));
+    }
+
+    /** An inherited mark keeps its expiry. Members that lost a source themselves do not also wait for each other. */
+    private void markIncomplete(Time now) {
+        boolean knowsOfData = !EnumSet.of(SEEDS, GRACE_PERIOD, STORED_STATE).containsAll(unmet);
+        long own = knowsOfData ? INCOMPLETE_FOR.toNanos() : 0;
+        long inherited = lacking()
+                .filter(SyncSource::isReady)
+                .mapToLong(peer -> peer.incompleteUntil - now.nanos())
+                .max()
+                .orElse(own);
+        incompleteUntil = now.nanos() + (unmet.equals(Set.of(COMPLETE_SOURCE)) ? inherited : own);
+        if (unmet.contains(LOST_SOURCE)) {
+            peers.values().forEach(peer -> peer.lacksData = false);
+        }
+    }
+
+    private Stream<SyncSource> sources() {
+        return reference == null ? peers.values().stream() : Stream.of(reference);
+    }
+
+    private Stream<SyncSource> lacking() {
+        return Stream.concat(sources(), lost.values().stream()).filter(peer -> peer.lacksData);
     }
 
     private static boolean hasPassed(Duration period, long from, Time now) {
         return Duration.ofNanos(now.nanos() - from).compareTo(period) >= 0;
     }
 
-    private void evaluate(Origin origin, Peer peer, Progress progress, Time now, BiConsumer<Origin, String> ask) {
-        boolean quiet = now.nanos() - peer.lastDigestAt >= QUIET_NANOS;
-        if (peer.list == null) {
-            if (!quiet) {
-                progress.missing.add("the stores of " + origin);
-            }
-            peer.contexts.keySet().forEach(store -> evaluate(peer, store, 0, progress));
-            return;
-        }
-        for (StoreList.Held held : peer.list.stores()) {
-            evaluate(peer, held.name(), held.entries(), progress);
-            if (quiet && !peer.contexts.containsKey(held.name())) {
-                ask.accept(origin, held.name());
-                peer.lastDigestAt = now.nanos();
-            }
-        }
-    }
-
-    private void evaluate(Peer peer, String store, long expected, Progress progress) {
-        CausalContext context = peer.contexts.get(store);
-        if (context != null && stores.hasApplied(store, context)) {
-            peer.contexts.put(store, CausalContext.EMPTY); // applied operations stay applied, so skip further checks
-        } else {
-            progress.add(store, stores.entries(store), expected);
-        }
-    }
-
-    /** The missing data, summed over all stores. */
-    private static final class Progress {
+    /** The unmet conditions of one evaluation, and what they lack. */
+    private final class Progress {
+        private final Set<ReadinessCondition> unmet = EnumSet.noneOf(ReadinessCondition.class);
         private final Set<String> missing = new LinkedHashSet<>();
-        private final Set<String> counted = new HashSet<>();
-        private long entries;
-        private long expected;
 
-        /** Adds a store, which counts once however many peers have it. */
-        void add(String store, long received, long held) {
-            if (counted.add(store)) {
-                missing.add(TypedValue.name(store));
-                entries += received;
-                expected += held;
-            }
+        /** The size of each missing store, which counts once however many peers have it. */
+        private final Map<String, Long> sizes = new TreeMap<>();
+
+        void add(ReadinessCondition condition, String description) {
+            unmet.add(condition);
+            missing.add(description);
+        }
+
+        void add(ReadinessCondition condition, StoreList.Held store) {
+            add(condition, TypedValue.name(store.name()));
+            sizes.putIfAbsent(store.name(), store.entries());
         }
 
         Filling filling(Stage stage) {
-            List<String> named = missing.stream().limit(Filling.MAX_MISSING).toList();
-            return new Filling(stage, named, entries, expected);
+            return new Filling(
+                    stage,
+                    missing.stream().limit(Filling.MAX_MISSING).toList(),
+                    sizes.keySet().stream().mapToLong(stores::entries).sum(),
+                    sizes.values().stream().mapToLong(Long::longValue).sum());
         }
     }
 }

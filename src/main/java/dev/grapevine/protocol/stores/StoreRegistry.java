@@ -462,14 +462,14 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     }
 
     /** Returns the list of stores that is sent to a newly linked peer. */
-    StoreList list(boolean ready, boolean refused, boolean behind) {
+    List<StoreList.Held> list() {
         List<StoreList.Held> held = new ArrayList<>();
         byName.forEach((name, store) -> {
             if (!store.replica.map().context().isEmpty() && held.size() < StoreList.MAX_STORES) {
                 held.add(new StoreList.Held(name, store.replica.map().entries().size()));
             }
         });
-        return new StoreList(ready, held, refused, behind);
+        return held;
     }
 
     /** Copies the applied operations of each store. */

@@ -3,19 +3,23 @@ package dev.grapevine.runtime.ingress;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.internal.Durations;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.UserThreads;
+import dev.grapevine.runtime.ingress.InitialSyncGate.State;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.InFlightCalls;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.runtime.support.TaskDispatcher;
 import dev.grapevine.topic.Priority;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -26,6 +30,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -50,6 +55,9 @@ public final class Ingress implements PublishIngress, WriteIngress {
     /** The stages behind the gate, which exist once the node is bound. */
     private record Stages(AdmissionController admission, PublishQueue publishes, WriteQueue writes) {}
 
+    /** Lets a sync that ends at its timeout release the waiting writes before they fail. */
+    private static final Duration SYNC_MARGIN = Duration.ofSeconds(5);
+
     private final CommandQueue commands;
     private final NodeSettings settings;
     private final Environment environment;
@@ -60,8 +68,10 @@ public final class Ingress implements PublishIngress, WriteIngress {
     private final InFlightCalls criticalCalls;
     private final InFlightCalls throttledCalls;
     private final InFlightCalls writeCalls;
+    private final InitialSyncGate syncGate;
     private final AtomicBoolean stopping = new AtomicBoolean();
     private final Sinks.Empty<Void> stopped = Sinks.empty();
+    private final Sinks.Empty<Void> syncBegun = Sinks.empty();
 
     /** Guards the two pre-bind buffers, and changes of {@link #stages} and {@link #closed}. */
     private final Object lock = new Object();
@@ -109,6 +119,8 @@ public final class Ingress implements PublishIngress, WriteIngress {
         this.environment = environment;
         this.answers = new TaskDispatcher(environment.answers(), UserThreads.MAX_ANSWER_THREADS);
         this.answerScheduler = Schedulers.fromExecutor(answers);
+        this.syncGate = new InitialSyncGate(
+                new InFlightCalls("writes that wait for the initial sync", maxCalls, maxBytes), answers);
     }
 
     /** Opens the gate once the node is bound. Runs on the event loop, so no call can overtake the buffered writes. */
@@ -128,9 +140,41 @@ public final class Ingress implements PublishIngress, WriteIngress {
         buffered.forEach(write -> commands.accept(write.input()));
     }
 
+    /** Holds the writes that need the cluster's state until the sync has ended. Idempotent and thread-safe. */
+    public void beginInitialSync() {
+        syncGate.advance(State.SYNCING);
+        syncBegun.tryEmitEmpty();
+    }
+
+    /** Releases the held writes when the sync ends, or fails them when it is overdue. */
+    public Mono<Void> followInitialSync(Flux<Filling> progress, Scheduler timer) {
+        Duration limit =
+                SYNC_MARGIN.plusNanos(Durations.toNanos(settings.antiEntropy().readyTimeout(), Long.MAX_VALUE / 4));
+        Mono<Filling> ready = progress.filter(Filling::isReady).next().doOnNext(ended -> syncGate.advance(State.READY));
+        return syncBegun
+                .asMono()
+                .then(Mono.delay(limit, timer))
+                .doOnNext(due -> syncGate.advance(State.OVERDUE))
+                .then(Mono.<Void>never())
+                .takeUntilOther(ready);
+    }
+
+    /** Fails the writes that wait for the initial sync, which would delay a shutdown. Thread-safe. */
+    public void abandonInitialSync() {
+        syncGate.advance(State.LEFT);
+    }
+
+    @Override
+    public Mono<Void> inTurn(WriteScope scope, Supplier<Mono<Void>> write) {
+        return isBound() && !closed && syncGate.concerns(scope)
+                ? onAnswerThread(syncGate.pass(scope, write))
+                : write.get();
+    }
+
     /** Signals that the node is stopping: from now on no message completes before it is applied. Thread-safe. */
     public void ending() {
         stopping.set(true);
+        abandonInitialSync();
     }
 
     /** Rejects further writes, which would miss the handover to the peers. Runs on the event loop. */

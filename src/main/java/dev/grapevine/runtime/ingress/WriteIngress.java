@@ -3,6 +3,7 @@ package dev.grapevine.runtime.ingress;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.step.Input;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -51,6 +52,11 @@ public interface WriteIngress {
      * @return completes when all have, or fails as the stream or the first failed write does
      */
     Mono<Void> writeAll(Flux<PendingWrite> writes);
+
+    /** Starts a write now, or after the initial sync if it needs the cluster's state or follows a write that does. */
+    default Mono<Void> inTurn(WriteScope scope, Supplier<Mono<Void>> write) {
+        return write.get();
+    }
 
     /** Like {@link #update} on a bound node, but leaves the wait for a sync to {@link #synced}. */
     default Mono<Void> updateUnsynced(String store, int length, Input.Update.Decision decision) {

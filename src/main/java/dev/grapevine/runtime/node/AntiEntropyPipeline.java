@@ -62,7 +62,7 @@ final class AntiEntropyPipeline {
         } else if (effect instanceof Effect.StaleEntriesDropped dropped) {
             log.staleEntriesDropped(TypedValue.name(dropped.store()), dropped.count());
         } else if (effect instanceof Effect.FillingChanged changed) {
-            initialSyncChanged(changed.filling());
+            initialSyncChanged(changed.filling(), InitialSync.from(changed.filling(), changed.unmetConditions()));
         } else if (effect instanceof Effect.Confirmed confirmed) {
             views.confirmations().confirmed(confirmed);
         } else if (effect instanceof Effect.HandedOver over) {
@@ -83,10 +83,10 @@ final class AntiEntropyPipeline {
     }
 
     @SuppressWarnings("deprecation") // an observer may override either method
-    private void initialSyncChanged(Filling progress) {
-        log.fillingChanged(progress);
-        views.fillingChanged(progress);
-        observer.initialSyncChanged(InitialSync.from(progress));
+    private void initialSyncChanged(Filling progress, InitialSync sync) {
+        log.initialSync().changed(sync);
+        views.fillingChanged(progress, sync);
+        observer.initialSyncChanged(sync);
         observer.fillingChanged(progress);
     }
 }

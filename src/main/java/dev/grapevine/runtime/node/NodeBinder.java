@@ -106,6 +106,9 @@ public final class NodeBinder {
                 .subscribe(null, error -> shutdown.failed(error).subscribe());
         endpoint.tls().subscribe(this::tlsChanged);
         node.ingress().open(admission);
+        node.ingress()
+                .followInitialSync(node.views().filling(Schedulers.immediate()), transport.scheduler())
+                .subscribe();
         node.calls().open(transport.scheduler());
         JobStore jobs = new ReplicatedJobStore(node, transport.scheduler());
         node.calls()

@@ -22,12 +22,20 @@ public final class NodeJoiner {
         this.self = node.self();
     }
 
+    /** Makes removals and updates wait for the initial sync, once the join no longer depends on their callers. */
+    public void holdWrites() {
+        if (node.hasSeeds()) {
+            node.ingress().beginInitialSync();
+        }
+    }
+
     public Mono<Void> join() {
         return status.onEventLoop(bound -> joinNow());
     }
 
     private Mono<Void> joinNow() {
         if (status.lifecycle().enter(Phase.JOINED)) {
+            holdWrites();
             if (!node.commands()
                     .accept(new Input.Join(
                             List.of(), node.hasSeeds(), node.config().expectedMembers()))) {

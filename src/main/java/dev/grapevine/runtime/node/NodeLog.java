@@ -8,7 +8,6 @@ import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effect;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.runtime.cluster.MembershipLog;
 import dev.grapevine.runtime.link.RefusalLog;
@@ -33,14 +32,13 @@ final class NodeLog {
     private final LongSupplier nanos;
     private final MembershipLog membership;
     private final RefusalLog refusals;
+    private final InitialSyncLog initialSync;
     private List<?> seeds;
     private volatile String node;
     private NodeHealth health = NodeHealth.GOOD;
-    private Filling.Stage filling = Filling.Stage.SEEKING;
     private @Nullable Long seekingSince;
     private boolean alone;
     private boolean last;
-    private boolean refused;
     private boolean awaitsMembers;
     private boolean reportedStale;
 
@@ -56,6 +54,7 @@ final class NodeLog {
         this.seeds = seeds;
         this.nanos = nanos;
         this.membership = new MembershipLog(nanos, size, line -> log.info("{}: {}", node, LogSanitizer.sanitize(line)));
+        this.initialSync = new InitialSyncLog(nanos, () -> node);
         this.refusals = new RefusalLog(nanos, line -> log.warn("{}: {}", node, LogSanitizer.sanitize(line)));
     }
 
@@ -203,38 +202,8 @@ final class NodeLog {
         }
     }
 
-    /** Logs refusals and timeouts of the initial sync, and their end. */
-    void fillingChanged(Filling changed) {
-        refusalsChanged(changed.refusals());
-        if (changed.stage() == filling) {
-            return;
-        }
-        if (changed.stage() == Filling.Stage.TIMED_OUT) {
-            log.warn(
-                    "{}: initial sync timed out; reporting ready with incomplete data (" + "{}"
-                            + " missing, {} of {} entries received). Unless the peer that has them is gone, consider"
-                            + " raising readyTimeout (grapevine.maps.ready-timeout)",
-                    node,
-                    LogSanitizer.sanitize(changed.missing().toString()),
-                    changed.entries(),
-                    changed.expected() == 0 ? "an unknown number of" : changed.expected());
-        } else if (filling == Filling.Stage.TIMED_OUT && changed.stage() == Filling.Stage.FILLED) {
-            log.info("{}: initial sync completed after its timeout", node);
-        }
-        filling = changed.stage();
-    }
-
-    private void refusalsChanged(List<String> reasons) {
-        if (!refused && !reasons.isEmpty()) {
-            log.warn(
-                    "{}: not ready because the cluster refuses this node: {}. To start without the cluster's data, set"
-                            + " readyWhenRefused (grapevine.maps.ready-when-refused)",
-                    node,
-                    LogSanitizer.sanitize(reasons.toString()));
-        } else if (refused && reasons.isEmpty()) {
-            log.info("{}: refusals no longer delay readiness", node);
-        }
-        refused = !reasons.isEmpty();
+    InitialSyncLog initialSync() {
+        return initialSync;
     }
 
     /**
@@ -283,10 +252,11 @@ final class NodeLog {
     }
 
     void tick() {
+        initialSync.tick();
         membership.tick();
         if (seekingSince != null && nanos.getAsLong() - seekingSince >= SEED_WARNING_DELAY.toNanos()) {
             seekingSince = null;
-            if (!refused && !refusals.wasRefused()) {
+            if (!initialSync.isRefused() && !refusals.wasRefused()) {
                 log.warn(
                         "{}: no seed is reachable yet, retrying: {}",
                         node,

@@ -157,6 +157,7 @@ public final class NodeShutdown {
 
     private Mono<Void> announce() {
         lifecycle.enter(Phase.LEAVING);
+        node.ingress().abandonInitialSync();
         earlierDeadLetters = calls.givenUpSends();
         leases.leave();
         node.commands().accept(new Input.Leave());

@@ -5,6 +5,8 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
+import dev.grapevine.protocol.stores.ReadinessCondition;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.runtime.cluster.MembershipView;
 import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.runtime.store.ComparisonView;
@@ -45,6 +47,8 @@ public final class NodeViews {
     private final Sinks.Many<Effect.HandedOver> handedOver =
             Sinks.many().multicast().directBestEffort();
     private final Sinks.Empty<Void> left = Sinks.empty();
+    private volatile InitialSync initialSync =
+            InitialSync.from(Filling.SEEKING, List.of(ReadinessCondition.STARTED.label()));
     private volatile @Nullable TlsStatus tls;
 
     /** The subscriptions that have received elements since the last {@link #wake()}. */
@@ -142,7 +146,12 @@ public final class NodeViews {
         return tuning.changes(delivery);
     }
 
-    void fillingChanged(Filling changed) {
+    public InitialSync initialSync() {
+        return initialSync;
+    }
+
+    void fillingChanged(Filling changed, InitialSync sync) {
+        initialSync = sync;
         filling.set(changed);
     }
 

@@ -66,7 +66,7 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
         return Mono.defer(() -> {
             totals.checkStoreLimit();
             return totals.decide(
-                    2 * CounterTotals.BYTES, entries -> totals.withinBudget(entries, add(entries, amount)));
+                    2 * CounterTotals.BYTES, false, entries -> totals.withinBudget(entries, add(entries, amount)));
         });
     }
 
@@ -119,7 +119,7 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
 
     @Override
     public Mono<Void> reset() {
-        return Mono.defer(() -> totals.decide(CounterTotals.BYTES * totals.size(), entries -> {
+        return Mono.defer(() -> totals.decide(CounterTotals.BYTES * totals.size(), true, entries -> {
             if (entries.size() == 0 || CounterLayout.isReset(entries)) {
                 return List.of();
             }

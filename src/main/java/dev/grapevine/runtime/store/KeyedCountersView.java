@@ -132,7 +132,7 @@ public final class KeyedCountersView<K> extends TypedView implements KeyedCounte
     public Mono<Void> reset(K key) {
         return Mono.defer(() -> {
             Bytes prefix = prefix(key);
-            return map.decide(prefix.length(), entries -> {
+            return map.decide(prefix.length(), true, entries -> {
                 long now = map.wallMillis();
                 Counter counter = read(entries, prefix, now);
                 List<Input.Write> floors = new ArrayList<>();

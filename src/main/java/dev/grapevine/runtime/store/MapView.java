@@ -16,6 +16,7 @@ import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.runtime.ingress.PendingWrite;
 import dev.grapevine.runtime.ingress.WriteIngress;
+import dev.grapevine.runtime.ingress.WriteScope;
 import dev.grapevine.runtime.support.ValueEncoder;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -206,12 +208,34 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     @Override
     public Mono<Void> putAll(Flux<? extends Map.Entry<? extends K, ? extends V>> entries) {
+        // The source may block, so it is subscribed to after its turn.
+        return Mono.defer(() -> inTurn(null, 0, false, Mono::empty)).then(writeAll(entries));
+    }
+
+    @Override
+    public Mono<Void> putAll(Map<? extends K, ? extends V> entries) {
+        Mono<Void> writes = writeAll(Flux.fromIterable(entries.entrySet()));
+        return Mono.defer(() -> inTurn(null, 0, false, () -> writes));
+    }
+
+    private Mono<Void> writeAll(Flux<? extends Map.Entry<? extends K, ? extends V>> entries) {
         return store.ingress().writeAll(entries.map(entry -> pending(prepare(entry.getKey(), entry.getValue()))));
     }
 
     @Override
     public Mono<Void> removeAll(Collection<? extends K> keys) {
-        return store.ingress().writeAll(Flux.fromIterable(keys).map(key -> pending(write(encodeKey(key), null))));
+        Flux<PendingWrite> removals = Flux.fromIterable(keys).map(key -> pending(write(encodeKey(key), null)));
+        return Mono.defer(() -> inTurn(null, 0, true, () -> store.ingress().writeAll(removals)));
+    }
+
+    /** See {@link WriteIngress#inTurn}. */
+    private Mono<Void> inTurn(@Nullable Bytes key, int length, boolean needsState, Supplier<Mono<Void>> write) {
+        return store.ingress().inTurn(new WriteScope(store.name(), key, length, needsState && awaitsSync()), write);
+    }
+
+    /** A member writes only its own presence entries, and the library's stores have their own rules for starting. */
+    private boolean awaitsSync() {
+        return type != StoreType.PRESENCE && !name().startsWith("grapevine.");
     }
 
     private void checkExpiring() {
@@ -290,6 +314,10 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     }
 
     private Mono<Void> submit(Input.Write write) {
+        return inTurn(write.key(), PendingWrite.of(write).length(), write.value() == null, () -> submitNow(write));
+    }
+
+    private Mono<Void> submitNow(Input.Write write) {
         PendingWrite pending = pending(write);
         return pending.input() instanceof Input.Update update
                 ? apply(pending.length(), update.decision())
@@ -308,7 +336,12 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         return conditionalWrite(null, entries -> withinBudget(entries, resolve(entries, write)));
     }
 
+    /** A confirmed write reads from its replicas, within its own timeout, so it only waits for earlier writes. */
     private Mono<Void> confirm(Input.Write write, Replicas replicas, Duration timeout) {
+        return inTurn(write.key(), PendingWrite.of(write).length(), false, () -> confirmNow(write, replicas, timeout));
+    }
+
+    private Mono<Void> confirmNow(Input.Write write, Replicas replicas, Duration timeout) {
         ConditionalWrite conditional = resolving(write);
         return store.ingress()
                 .write(
@@ -369,8 +402,10 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             Bytes encoded = encodeKey(key);
             Mono<V> attempt = Mono.defer(() -> attempt(encoded, change));
             Retry retry = Retry.indefinitely().filter(KeyChangedException.class::isInstance);
+            Mono<Void> ready = Mono.defer(
+                    () -> awaitsSync() ? store.ingress().inTurn(WriteScope.READ, Mono::empty) : Mono.empty());
             // The sync is awaited outside the queue, so that concurrent updates share it.
-            return updates.enqueue(store.ingress().bound().then(attempt.retryWhen(retry)))
+            return updates.enqueue(store.ingress().bound().then(ready).then(attempt.retryWhen(retry)))
                     .singleOptional()
                     .flatMap(result -> store.ingress().synced(store.name()).then(Mono.justOrEmpty(result)));
         });
@@ -396,6 +431,9 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         ConditionalWrite conditional = conditionalWrite(key, entries -> {
             if (!hasSameWrites(entries.get(key), siblings)) {
                 throw new KeyChangedException();
+            }
+            if (siblings == null && value == null && !store.isReady().getAsBoolean()) {
+                return List.of(); // as a removal, it would be repeated on a value that the function has not seen
             }
             if (expiring == null
                     && siblings instanceof Sibling held
@@ -436,15 +474,20 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
      * Computes writes from the current entries and applies them, with no other local write in between.
      *
      * @param length the estimated size of key and value in bytes
+     * @param needsState whether the decision depends on the writes of other members
      * @param decision computes the writes. It runs on the event loop and must be fast. If it throws, the call fails
      */
-    Mono<Void> decide(int length, Function<SortedTree<Siblings>, List<Input.Write>> decision) {
-        return decide(null, length, decision);
+    Mono<Void> decide(int length, boolean needsState, Function<SortedTree<Siblings>, List<Input.Write>> decision) {
+        return decide(null, length, needsState, decision);
     }
 
     private Mono<Void> decide(
-            @Nullable Bytes reads, int length, Function<SortedTree<Siblings>, List<Input.Write>> decision) {
-        return Mono.defer(() -> apply(length, conditionalWrite(reads, decision)));
+            @Nullable Bytes reads,
+            int length,
+            boolean needsState,
+            Function<SortedTree<Siblings>, List<Input.Write>> decision) {
+        return Mono.defer(
+                () -> inTurn(reads, length, needsState, () -> apply(length, conditionalWrite(reads, decision))));
     }
 
     private Mono<Void> apply(int length, Input.Update.Decision decision) {
@@ -458,7 +501,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             BiFunction<SortedTree<Siblings>, Consumer<R>, List<Input.Write>> decision) {
         return Mono.defer(() -> {
             AtomicReference<R> result = new AtomicReference<>();
-            Mono<Void> call = decide(reads, length, entries -> decision.apply(entries, result::set));
+            Mono<Void> call = decide(reads, length, true, entries -> decision.apply(entries, result::set));
             return (store.ingress().isBound() ? call : store.ingress().bound().then(call))
                     .then(Mono.fromSupplier(result::get));
         });

@@ -8,6 +8,7 @@ import dev.grapevine.replicated.MinorityException;
 import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.runtime.ingress.PendingWrite;
 import dev.grapevine.runtime.ingress.WriteIngress;
+import dev.grapevine.runtime.ingress.WriteScope;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,11 @@ record QuorumWriteGuard(WriteIngress delegate, QuorumView quorum) implements Wri
     @Override
     public Mono<Void> writeAll(Flux<PendingWrite> writes) {
         return delegate.writeAll(writes.doOnNext(write -> check(write.store())));
+    }
+
+    @Override
+    public Mono<Void> inTurn(WriteScope scope, Supplier<Mono<Void>> write) {
+        return delegate.inTurn(scope, write);
     }
 
     private Mono<Void> guarded(String store, Supplier<Mono<Void>> write) {

@@ -8,6 +8,7 @@ import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.replicated.StoreStats;
 import dev.grapevine.runtime.ingress.WriteIngress;
+import dev.grapevine.runtime.ingress.WriteScope;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -42,7 +43,7 @@ public final class StoreDropper {
         if (StoreCatalog.isInternal(name)) {
             return Mono.error(new IllegalArgumentException("Cannot drop '" + name + "': it is an internal store"));
         }
-        return ingress.onEventLoop(Mono.fromRunnable(views::weighAll))
+        return ingress.inTurn(WriteScope.READ, () -> ingress.onEventLoop(Mono.fromRunnable(views::weighAll)))
                 .thenMany(Flux.defer(() -> Flux.fromIterable(storesOf(name))))
                 .concatMap(store -> removeAll(store).thenReturn(store))
                 .count()

@@ -16,6 +16,7 @@ import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.Filling.Stage;
 import dev.grapevine.protocol.step.PeerSearch;
 import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.InitialSyncTracker.Cluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,8 +63,8 @@ class InitialSyncTrackerTest {
     void oneReadyPeerIsEnoughAndWhatItHeldHasToCome() {
         readiness.linkUp(PEER, now);
         readiness.linkUp(THIRD, now);
-        readiness.list(THIRD, new StoreList(false, List.of()));
-        readiness.list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
+        list(THIRD, new StoreList(false, List.of()));
+        list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
         readiness.digest(PEER, "flags", context(7), now);
         here.put("flags", context(6));
         look(false);
@@ -78,8 +79,8 @@ class InitialSyncTrackerTest {
     void whereNobodyIsReadyAllLinkedPeersCountAndWhoMayStillBeFound() {
         readiness.linkUp(PEER, now);
         readiness.linkUp(THIRD, now);
-        readiness.list(PEER, new StoreList(false, List.of()));
-        readiness.list(THIRD, new StoreList(false, List.of(new Held("flags", 5))));
+        list(PEER, new StoreList(false, List.of()));
+        list(THIRD, new StoreList(false, List.of(new Held("flags", 5))));
         readiness.digest(THIRD, "flags", context(7), now);
         look(false);
         assertThat(readiness.filling().missing()).containsExactly("flags");
@@ -107,7 +108,7 @@ class InitialSyncTrackerTest {
     @Test
     void aDigestThatDoesNotComeIsAskedForOnceASecond() {
         readiness.linkUp(PEER, now);
-        readiness.list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
+        list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
         look(false);
         assertThat(asked).isEmpty();
         pass(1000);
@@ -119,7 +120,7 @@ class InitialSyncTrackerTest {
     @Test
     void whatIsMissingIsNamedAsItsUserCallsIt() {
         readiness.linkUp(PEER, now);
-        readiness.list(PEER, new StoreList(true, List.of(new Held(TypedValue.store("visits"), 5))));
+        list(PEER, new StoreList(true, List.of(new Held(TypedValue.store("visits"), 5))));
         look(false);
         assertThat(readiness.filling().missing()).containsExactly("visits");
     }
@@ -128,8 +129,8 @@ class InitialSyncTrackerTest {
     void whenTheReadyPeerGoesAnotherCounts() {
         readiness.linkUp(PEER, now);
         readiness.linkUp(THIRD, now);
-        readiness.list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
-        readiness.list(THIRD, new StoreList(true, List.of(new Held("colours", 5))));
+        list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
+        list(THIRD, new StoreList(true, List.of(new Held("colours", 5))));
         readiness.linkDown(PEER, now);
         look(false);
         assertThat(readiness.filling().missing()).containsExactly("colours");
@@ -138,7 +139,7 @@ class InitialSyncTrackerTest {
     @Test
     void aPeerThatNeverAnswersIsNotWaitedForBeyondTheLimit() {
         readiness.linkUp(PEER, now);
-        readiness.list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
+        list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
         readiness.digest(PEER, "flags", context(1L << 40), now); // operations that nobody made
         pass(LIMIT.toMillis() - 1);
         look(false);
@@ -162,8 +163,8 @@ class InitialSyncTrackerTest {
     void aPeerThatBecameReadyLaterDoesNotReplaceALostOne() {
         loseReadyPeer();
         readiness.linkUp(THIRD, now);
-        readiness.list(THIRD, new StoreList(false, List.of()));
-        readiness.list(THIRD, new StoreList(true, List.of()));
+        list(THIRD, new StoreList(false, List.of()));
+        list(THIRD, new StoreList(true, List.of()));
         look(false);
         assertThat(readiness.filling().missing()).containsExactly("flags");
     }
@@ -181,7 +182,7 @@ class InitialSyncTrackerTest {
     @Test
     void aStartingPeerThatIsLostBeforeItsDigestOwesTheEntriesThatItListed() {
         readiness.linkUp(PEER, now);
-        readiness.list(PEER, new StoreList(false, List.of(new Held("flags", 5), new Held("empty", 0))));
+        list(PEER, new StoreList(false, List.of(new Held("flags", 5), new Held("empty", 0))));
         readiness.linkDown(PEER, now);
         look(false);
         assertThat(readiness.filling().missing()).containsExactly("flags");
@@ -192,7 +193,7 @@ class InitialSyncTrackerTest {
         loseReadyPeer();
         Origin restarted = new Origin(PEER.id(), PEER.epoch() + 1);
         readiness.linkUp(restarted, now);
-        readiness.list(restarted, new StoreList(false, List.of(new Held("flags", 4))));
+        list(restarted, new StoreList(false, List.of(new Held("flags", 4))));
         readiness.digest(restarted, "flags", context(6), now);
         look(false);
         assertThat(readiness.filling().isReady()).isFalse();
@@ -201,19 +202,102 @@ class InitialSyncTrackerTest {
         assertThat(readiness.filling().stage()).isEqualTo(Stage.TIMED_OUT);
     }
 
+    @Test
+    void everyUnreadyStateNamesItsCondition() {
+        PeerSearch done = new PeerSearch(false, false, List.of());
+        assertThat(look(true)).containsExactly("seeds");
+        assertThat(look(new Cluster(new PeerSearch(false, true, List.of("a: expired")), peer -> true, 0, false)))
+                .containsExactly("accepted");
+        assertThat(readiness.filling().refusals()).containsExactly("a: expired");
+        assertThat(look(false)).containsExactly("grace-period");
+        assertThat(readiness.filling().refusals()).isEmpty();
+        pass(5000);
+        assertThat(look(new Cluster(done, peer -> true, 1, false))).containsExactly("stored-state");
+        readiness.linkUp(PEER, now);
+        assertThat(look(false)).containsExactly("data");
+        list(PEER, new StoreList(true, List.of()));
+        assertThat(look(new Cluster(done, peer -> false, 0, true))).containsExactly("members");
+        assertThat(look(new Cluster(done, peer -> true, 0, true))).containsExactly("vote");
+        pass(2000);
+        assertThat(look(new Cluster(done, peer -> true, 0, true))).isEmpty();
+    }
+
+    @Test
+    void aPeerThatIsLostBeforeItsListIsAwaitedUntilACompleteOneReplacesIt() {
+        readiness.linkUp(PEER, now);
+        readiness.linkDown(PEER, now);
+        assertThat(look(false)).containsExactly("lost-source");
+        link(THIRD, new StoreList(true, List.of()));
+        assertThat(look(false)).isEmpty();
+    }
+
+    @Test
+    void aCompletePeerIsPreferredToAnIncompleteOne() {
+        link(PEER, incomplete(9000));
+        assertThat(look(true)).containsExactly("seeds", "complete-source");
+        assertThat(readiness.filling().isReady()).isFalse();
+        link(THIRD, new StoreList(true, List.of()));
+        assertThat(look(false)).isEmpty();
+    }
+
+    @Test
+    void anInheritedMarkKeepsItsExpiryAndOutlivesItsSource() {
+        link(PEER, incomplete(9000));
+        look(false);
+        readiness.linkDown(PEER, now);
+        pass(1000);
+        assertThat(look(false)).containsExactly("complete-source");
+        assertThat(readiness.incompleteMillis(now)).isEqualTo(8000);
+    }
+
+    @Test
+    void aSourceThatCatchesUpOwesWhatItHasReceivedSinceItsFirstDigest() {
+        link(PEER, new StoreList(false, List.of(), false, true, 0));
+        readiness.digest(PEER, "flags", CausalContext.EMPTY, now);
+        list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
+        assertThat(look(false)).containsExactly("data");
+        assertThat(asked).containsExactly(PEER + " flags");
+    }
+
+    @Test
+    void aMemberDoesNotInheritItsOwnMark() {
+        loseReadyPeer();
+        pass(LIMIT.toMillis());
+        look(false);
+        link(THIRD, incomplete(readiness.incompleteMillis(now)));
+        assertThat(look(false)).containsExactly("lost-source");
+        here.put("flags", context(7));
+        assertThat(look(false)).isEmpty();
+        assertThat(readiness.incompleteMillis(now)).isZero();
+    }
+
     private void loseReadyPeer() {
         readiness.linkUp(PEER, now);
-        readiness.list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
+        list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
         readiness.digest(PEER, "flags", context(7), now);
         readiness.linkDown(PEER, now);
     }
 
-    private void look(boolean seeking) {
-        readiness.evaluate(
-                new PeerSearch(seeking, false, List.of()),
-                peer -> true,
-                now,
-                (Origin peer, String store) -> asked.add(peer + " " + store));
+    private void list(Origin from, StoreList list) {
+        readiness.list(from, list, now);
+    }
+
+    private void link(Origin peer, StoreList list) {
+        readiness.linkUp(peer, now);
+        list(peer, list);
+    }
+
+    private static StoreList incomplete(long millis) {
+        return new StoreList(true, List.of(), false, false, millis);
+    }
+
+    private List<String> look(boolean seeking) {
+        return look(new Cluster(new PeerSearch(seeking, false, List.of()), peer -> true, 0, false));
+    }
+
+    private List<String> look(Cluster cluster) {
+        readiness.evaluate(cluster, now, (peer, store) -> asked.add(peer + " " + store));
+        return readiness.unmet().stream().map(ReadinessCondition::label).toList();
     }
 
     private void pass(long millis) {

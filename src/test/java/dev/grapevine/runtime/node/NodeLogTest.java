@@ -15,6 +15,7 @@ import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.replicated.InitialSync;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -107,23 +108,23 @@ class NodeLogTest {
 
     @Test
     void aNodeThatIsReadyBeforeItIsFilledSaysWhatIsMissingOnce() {
-        log.fillingChanged(new Filling(Filling.Stage.FILLING, List.of("carts"), 5, 9));
-        log.fillingChanged(new Filling(Filling.Stage.TIMED_OUT, List.of("carts"), 7, 9));
-        log.fillingChanged(new Filling(Filling.Stage.TIMED_OUT, List.of("carts"), 8, 9));
-        log.fillingChanged(Filling.FILLED);
+        syncChanged(new Filling(Filling.Stage.FILLING, List.of("carts"), 5, 9));
+        syncChanged(new Filling(Filling.Stage.TIMED_OUT, List.of("carts"), 7, 9), "data");
+        syncChanged(new Filling(Filling.Stage.TIMED_OUT, List.of("carts"), 8, 9));
+        syncChanged(Filling.FILLED);
         assertThat(lines())
                 .containsExactly(
                         "WARN shop/till-1: initial sync timed out; reporting ready with incomplete data ("
                                 + "[carts] missing, 7 of 9 entries received). Unless the peer that has them is gone, consider raising readyTimeout"
-                                + " (grapevine.maps.ready-timeout)",
+                                + " (grapevine.maps.ready-timeout). Unmet conditions: [data]",
                         "INFO shop/till-1: initial sync completed after its timeout");
     }
 
     @Test
     void aRefusalIsLoggedOnceWithItsReasonAndTheOverride() {
-        log.fillingChanged(new Filling(Filling.Stage.SEEKING, List.of("a: expired"), 0, 0));
-        log.fillingChanged(new Filling(Filling.Stage.SEEKING, List.of("a: expired", "b: expired"), 0, 0));
-        log.fillingChanged(Filling.FILLED);
+        syncChanged(new Filling(Filling.Stage.SEEKING, List.of("a: expired"), 0, 0));
+        syncChanged(new Filling(Filling.Stage.SEEKING, List.of("a: expired", "b: expired"), 0, 0));
+        syncChanged(Filling.FILLED);
         assertThat(lines())
                 .containsExactly(
                         "WARN shop/till-1: not ready because the cluster refuses this node: [a: expired]. To start without the"
@@ -132,9 +133,28 @@ class NodeLogTest {
     }
 
     @Test
+    void aSlowStartLogsEachUnmetConditionOnce() {
+        syncChanged(Filling.SEEKING, "seeds");
+        log.tick();
+        nanos += 1_000_000_000L;
+        for (String condition : List.of("grace-period", "grace-period", "vote")) {
+            syncChanged(Filling.SEEKING, condition);
+            log.tick();
+        }
+        assertThat(lines())
+                .containsExactly(
+                        "INFO shop/till-1: not ready yet; unmet conditions: [grace-period]",
+                        "INFO shop/till-1: not ready yet; unmet conditions: [vote]");
+    }
+
+    private void syncChanged(Filling progress, String... unmet) {
+        log.initialSync().changed(InitialSync.from(progress, List.of(unmet)));
+    }
+
+    @Test
     void aNodeThatIsFilledInTimeSaysNothing() {
-        log.fillingChanged(new Filling(Filling.Stage.FILLING, List.of("carts"), 5, 9));
-        log.fillingChanged(Filling.FILLED);
+        syncChanged(new Filling(Filling.Stage.FILLING, List.of("carts"), 5, 9));
+        syncChanged(Filling.FILLED);
         assertThat(lines()).isEmpty();
     }
 

@@ -1,0 +1,63 @@
+package dev.grapevine.protocol.stores;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Time;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * The removals that could not wait for the initial sync, mainly because their caller may be the one that starts the node.
+ * A removal affects only the values that it has seen, so each is repeated for the older values that the sync brings.
+ */
+final class EarlyRemovals {
+
+    /** As many as can be buffered before the bind. Further removals are applied only once. */
+    private static final int MAX_KEYS = 65_536;
+
+    private record Slot(String store, Bytes key) {}
+
+    private final StoreRegistry stores;
+    private final LocalWriter writer;
+    private final Map<Slot, Long> removedAt = new LinkedHashMap<>();
+
+    EarlyRemovals(StoreRegistry stores, LocalWriter writer) {
+        this.stores = stores;
+        this.writer = writer;
+    }
+
+    void record(Input.Write write, Time now) {
+        Slot slot = new Slot(write.store(), write.key());
+        removedAt.remove(slot);
+        if (write.value() == null
+                && removedAt.size() < MAX_KEYS
+                && !TypedValue.name(slot.store).startsWith("grapevine.")) {
+            removedAt.put(slot, now.wallMillis());
+        }
+    }
+
+    void repeat(Time now, Effects out) {
+        Map<String, List<Input.Write>> due = new LinkedHashMap<>();
+        removedAt.forEach((slot, millis) -> {
+            Input.Write removal = new Input.Write(slot.store, slot.key, null);
+            Stream.concat(Stream.of(removal), writer.replacedInTwin(slot.store, List.of(removal)).stream())
+                    .filter(write -> isOlder(write, millis))
+                    .forEach(write -> due.computeIfAbsent(write.store(), store -> new ArrayList<>())
+                            .add(write));
+        });
+        removedAt.clear();
+        due.forEach((store, removals) -> writer.write(store, removals, now, out));
+    }
+
+    private boolean isOlder(Input.Write removal, long millis) {
+        StoreRegistry.Store store = stores.get(removal.store());
+        Siblings held = store == null ? null : store.replica().map().get(removal.key());
+        return held != null && held.winner().stamp().millis() < millis;
+    }
+}
