@@ -119,7 +119,7 @@ public final class NodeCore {
                 () -> latest.nanos() - now.nanos());
         this.tailLoss = new TailLossDetector(topics, joins, out, capabilities);
         this.relays = new RelayRouter(self, linked, topics, capabilities);
-        this.stores = new AntiEntropyCore(self.origin(), settings.antiEntropy(), random, now, capabilities);
+        this.stores = new AntiEntropyCore(self.origin(), lifecycle, settings.antiEntropy(), random, now, capabilities);
         overlay.deployment().setStartingCheck(stores::lacksReadyPeer);
         topics.setJoiningCheck(this::mayLackMembers);
         this.rumors =

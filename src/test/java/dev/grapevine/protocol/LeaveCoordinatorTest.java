@@ -33,7 +33,12 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
     private final AntiEntropyCore stores = new AntiEntropyCore(
-            SELF, AntiEntropySettings.DEFAULT, new SplittableRandom(1), new Time(0, 0), new PeerCapabilities());
+            SELF,
+            new Lifecycle(),
+            AntiEntropySettings.DEFAULT,
+            new SplittableRandom(1),
+            new Time(0, 0),
+            new PeerCapabilities());
     private final Set<Origin> staying = new TreeSet<>(Set.of(PEER, OTHER));
     private final List<Effect> effects = new ArrayList<>();
     private final Lifecycle lifecycle = new Lifecycle();

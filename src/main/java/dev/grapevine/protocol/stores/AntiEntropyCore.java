@@ -18,6 +18,7 @@ import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.PeerSearch;
 import dev.grapevine.protocol.step.RejectReason;
@@ -82,16 +83,18 @@ public final class AntiEntropyCore {
      */
     public AntiEntropyCore(
             Origin self,
+            Lifecycle lifecycle,
             AntiEntropySettings settings,
             RandomGenerator random,
             Time now,
             PeerCapabilities capabilities) {
-        this(self, settings, OriginPruner.Limits.DEFAULT, random, now, capabilities);
+        this(self, lifecycle, settings, OriginPruner.Limits.DEFAULT, random, now, capabilities);
     }
 
     /** Creates a core with custom pruning limits, for tests. */
     AntiEntropyCore(
             Origin self,
+            Lifecycle lifecycle,
             AntiEntropySettings settings,
             OriginPruner.Limits limits,
             RandomGenerator random,
@@ -106,7 +109,7 @@ public final class AntiEntropyCore {
         clock.now(now.wallMillis());
         this.writers = new WriterRegistry(self, absentees, now);
         this.census = new Census(self, writers, absentees, () -> entries(Census.STORE), this::isSyncing, now);
-        this.recovery = new RecoveryTracker(self, writers, census);
+        this.recovery = new RecoveryTracker(self, lifecycle, writers, census);
         this.censusWriter = new CensusWriter(self, census, recovery, writers, links, now);
         this.capabilities = capabilities;
         StoreTombstones tombstones = new StoreTombstones(absentees, limits.tombstones());
@@ -117,7 +120,7 @@ public final class AntiEntropyCore {
         this.clocks = new ClockSkewDetector(settings.maxDrift().toMillis());
         this.localWriter = new LocalWriter(self, settings, stores, links);
         this.earlyRemovals = new EarlyRemovals(stores, localWriter);
-        this.horizons = new HorizonPublisher(stores, tombstones, localWriter, clock, now);
+        this.horizons = new HorizonPublisher(lifecycle, stores, tombstones, localWriter, clock, now);
         this.frames = new StoreFrameHandler(inventories, stores, readiness, confirmations, clocks, links);
     }
 
@@ -415,9 +418,8 @@ public final class AntiEntropyCore {
         return censusWriter.tick(now);
     }
 
-    /** Records that this member announces its leave, and returns the writes to the {@link Census}. */
+    /** Returns the writes to the {@link Census} with which this member announces its leave. */
     public List<Input.Write> leave() {
-        recovery.leave();
         return censusWriter.leave();
     }
 

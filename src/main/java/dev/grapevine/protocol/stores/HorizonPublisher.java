@@ -6,6 +6,8 @@ import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.crdt.DotMap;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.Lifecycle;
+import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.StoreRegistry.Store;
 import dev.grapevine.protocol.stores.replica.DotGenerator;
@@ -28,16 +30,22 @@ final class HorizonPublisher {
     /** The pause after a publication, per started KiB. */
     private static final long PAUSE_NANOS = 1_000_000_000L;
 
+    private final Lifecycle lifecycle;
     private final StoreRegistry stores;
     private final StoreTombstones tombstones;
     private final HorizonTable horizons;
     private final LocalWriter writer;
     private final HybridClock clock;
     private long pausedUntil;
-    private boolean isStopping;
 
     HorizonPublisher(
-            StoreRegistry stores, StoreTombstones tombstones, LocalWriter writer, HybridClock clock, Time now) {
+            Lifecycle lifecycle,
+            StoreRegistry stores,
+            StoreTombstones tombstones,
+            LocalWriter writer,
+            HybridClock clock,
+            Time now) {
+        this.lifecycle = lifecycle;
         this.stores = stores;
         this.tombstones = tombstones;
         this.horizons = tombstones.horizons();
@@ -76,7 +84,6 @@ final class HorizonPublisher {
 
     /** Closes this member's horizons, once it accepts no more writes. */
     void stop(Time now, Effects out) {
-        isStopping = true;
         if (tombstones.isFilling()) {
             stores.all().stream()
                     .filter(store -> !store.replica().name().equals(HorizonTable.STORE))
@@ -122,7 +129,8 @@ final class HorizonPublisher {
             String name = store.replica().name();
             DotGenerator dots = store.replica().dots();
             boolean mayHoldWrites = dots.used().contains(own)
-                    || (!isStopping && dots.last().origin().equals(own));
+                    || (!lifecycle.hasReached(Phase.HANDING_OVER)
+                            && dots.last().origin().equals(own));
             if (mayHoldWrites && !name.equals(HorizonTable.STORE)) {
                 except.put(Horizon.hash(name), store.replica().map().context().run(own));
             }
@@ -132,6 +140,6 @@ final class HorizonPublisher {
         if (before != null && before.upTo().compareTo(upTo) > 0) {
             upTo = before.upTo(); // the clock was set back
         }
-        return new Horizon(upTo, isStopping || !own.equals(stores.writer()), except);
+        return new Horizon(upTo, lifecycle.hasReached(Phase.HANDING_OVER) || !own.equals(stores.writer()), except);
     }
 }

@@ -2,6 +2,8 @@ package dev.grapevine.protocol.stores;
 
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Input.Confirm;
+import dev.grapevine.protocol.step.Lifecycle;
+import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
 import java.util.HashSet;
 import java.util.List;
@@ -31,6 +33,7 @@ final class RecoveryTracker {
     record Peer(Origin origin, boolean isRecovered, boolean isRestarted, long censusHash) {}
 
     private final Origin self;
+    private final Lifecycle lifecycle;
     private final WriterRegistry writers;
     private final Census census;
     private final Map<Origin, Peer> synced = new TreeMap<>();
@@ -43,7 +46,6 @@ final class RecoveryTracker {
 
     private boolean ready;
     private boolean recovered;
-    private boolean left;
 
     /** Whether this member has every write that its previous run has confirmed, and may take a vacant place. */
     private boolean isIntact;
@@ -56,8 +58,9 @@ final class RecoveryTracker {
 
     private boolean wasCounted;
 
-    RecoveryTracker(Origin self, WriterRegistry writers, Census census) {
+    RecoveryTracker(Origin self, Lifecycle lifecycle, WriterRegistry writers, Census census) {
         this.self = self;
+        this.lifecycle = lifecycle;
         this.writers = writers;
         this.census = census;
     }
@@ -79,12 +82,8 @@ final class RecoveryTracker {
         return census.isRestarted();
     }
 
-    void leave() {
-        left = true;
-    }
-
     boolean hasLeft() {
-        return left;
+        return lifecycle.hasReached(Phase.LEFT);
     }
 
     void synced(Peer peer) {
@@ -182,7 +181,7 @@ final class RecoveryTracker {
      */
     int needed(Confirm call, Set<Origin> members) {
         int needed = call.members().applyAsInt(call.majority() ? size() : members.size());
-        if (!left || !call.ofAll() || members.contains(self)) {
+        if (!hasLeft() || !call.ofAll() || members.contains(self)) {
             return needed;
         }
         int remaining = Math.max(members.size(), call.majority() ? census.learnedSize() - 1 : 0);
@@ -199,7 +198,7 @@ final class RecoveryTracker {
 
     /** Returns whether this member counts toward its own majority calls. */
     boolean votes() {
-        return recovered && (left || isCounted());
+        return recovered && (hasLeft() || isCounted());
     }
 
     /**
@@ -247,7 +246,7 @@ final class RecoveryTracker {
     }
 
     void evaluate() {
-        if (recovered && !left && wasCounted && !isCounted() && census.isInUse()) {
+        if (recovered && !hasLeft() && wasCounted && !isCounted() && census.isInUse()) {
             recovered = false; // the others replaced this member, or gave it up, during a partition
             isIntact = false;
             isReturning = true;

@@ -13,7 +13,9 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.StateChunk;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.PeerCapabilities;
+import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
@@ -68,6 +70,7 @@ final class CoreNetwork {
     private final List<Member> members = new ArrayList<>();
     private final boolean[][] linked;
     private final Map<Origin, PeerCapabilities> capabilities = new TreeMap<>();
+    private final Map<Origin, Lifecycle> lifecycles = new TreeMap<>();
     private final PriorityQueue<Arrival> inFlight =
             new PriorityQueue<>(Comparator.comparingLong(Arrival::at).thenComparingLong(Arrival::order));
     private final Map<RejectReason, Integer> rejections = new EnumMap<>(RejectReason.class);
@@ -111,10 +114,21 @@ final class CoreNetwork {
         }
     }
 
+    void stopWriting(int at) {
+        lifecycles.get(members.get(at).origin).enter(Phase.HANDING_OVER);
+        step(at, AntiEntropyCore::stopWriting);
+    }
+
     private AntiEntropyCore core(Origin origin) {
         capabilities.put(origin, new PeerCapabilities());
         return new AntiEntropyCore(
-                origin, settings, named, random.split(), time((int) origin.id().low() - 1), capabilities.get(origin));
+                origin,
+                lifecycles.computeIfAbsent(origin, added -> new Lifecycle()),
+                settings,
+                named,
+                random.split(),
+                time((int) origin.id().low() - 1),
+                capabilities.get(origin));
     }
 
     private Time time() {

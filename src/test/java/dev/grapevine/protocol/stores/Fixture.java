@@ -11,6 +11,7 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
@@ -34,7 +35,8 @@ final class Fixture {
     private List<Effect> effects = new ArrayList<>();
 
     Fixture(AntiEntropySettings settings) {
-        core = new AntiEntropyCore(SELF, settings, new SplittableRandom(1), now, new PeerCapabilities());
+        core = new AntiEntropyCore(
+                SELF, new Lifecycle(), settings, new SplittableRandom(1), now, new PeerCapabilities());
     }
 
     static Origin member(int number) {

@@ -311,7 +311,7 @@ class StaleVolumeTest {
 
     /** Stops a member gracefully and returns its volume. An empty, unlinked member takes its place. */
     private List<StoredState> stop(int at) {
-        net.step(at, AntiEntropyCore::stopWriting);
+        net.stopWriting(at);
         net.run(50);
         List<StoredState> volume = net.core(at).capture();
         net.replace(at);
