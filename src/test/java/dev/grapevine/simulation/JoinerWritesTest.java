@@ -141,6 +141,15 @@ class JoinerWritesTest {
     }
 
     @Test
+    void anUpdateThatPrecedesTheBindWaitsForALaterJoin() {
+        map(joiner).update("c", value -> value + "!").subscribe();
+        completes(1000, joiner.bind());
+        completes(2000, joiner.join().then(joiner.ready()));
+
+        assertThat(map(first).get("c")).isEqualTo("3!");
+    }
+
+    @Test
     void aNodeWithoutSeedsDoesNotWait() {
         Grapevine lone = builder().build();
         completes(1, lone.start().then(map(lone).remove("a")));

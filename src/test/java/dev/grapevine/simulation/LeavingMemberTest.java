@@ -46,7 +46,6 @@ class LeavingMemberTest {
         Duration began = cluster.time();
 
         cluster.await(cluster.node(0).stop(), TIMEOUT);
-        cluster.advance(Duration.ofMillis(1)); // a simulated stop does not wait for the delivery of results
 
         assertThat(outcomes).hasSize(20).containsOnly("done");
         assertThat(cluster.time().minus(began)).isLessThan(Duration.ofSeconds(20));

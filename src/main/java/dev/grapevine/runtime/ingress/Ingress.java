@@ -86,6 +86,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
 
     private volatile @Nullable Stages stages;
     private volatile boolean closed;
+    private volatile Mono<Void> joined = Mono.empty();
 
     /**
      * Creates a gate that holds calls until {@link #open}. Normal, critical and throttled publish calls, and writes,
@@ -138,6 +139,11 @@ public final class Ingress implements PublishIngress, WriteIngress {
             stages = opened;
         }
         buffered.forEach(write -> commands.accept(write.input()));
+    }
+
+    /** Makes the calls that wait for the bind wait for the sync too. Their callers cannot be those that start the node. */
+    public void expectInitialSync() {
+        joined = syncBegun.asMono().or(stopped.asMono());
     }
 
     /** Holds the writes that need the cluster's state until the sync has ended. Idempotent and thread-safe. */
@@ -227,7 +233,10 @@ public final class Ingress implements PublishIngress, WriteIngress {
 
     @Override
     public Mono<Void> bound() {
-        return whenOpen(open -> Mono.empty());
+        return Mono.defer(() -> {
+            Mono<Void> joining = isBound() ? Mono.empty() : joined;
+            return whenOpen(open -> joining);
+        });
     }
 
     @Override

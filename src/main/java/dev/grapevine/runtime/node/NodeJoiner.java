@@ -20,6 +20,9 @@ public final class NodeJoiner {
         this.node = node;
         this.status = node.status();
         this.self = node.self();
+        if (node.hasSeeds()) {
+            node.ingress().expectInitialSync();
+        }
     }
 
     /** Makes removals and updates wait for the initial sync, once the join no longer depends on their callers. */

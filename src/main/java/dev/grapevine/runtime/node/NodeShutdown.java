@@ -298,7 +298,9 @@ public final class NodeShutdown {
      */
     private Mono<Void> releaseThreads(Mono<Void> transport) {
         if (!node.config().ownsThreads()) {
-            return Mono.fromRunnable(this::report).then(transport);
+            // Lets the last results reach their callers before a simulated process ends.
+            Mono<?> turn = status.bound() == null ? Mono.empty() : Mono.delay(Duration.ofMillis(1), eventLoop());
+            return turn.doOnTerminate(this::report).then(transport);
         }
         Supplier<Duration> limit = () -> until(Cutoff.THREADS, USERS_LIMIT);
         return onDedicatedThread(timer -> Mono.fromRunnable(linksClosed::tryEmitEmpty)
