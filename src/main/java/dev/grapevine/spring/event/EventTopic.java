@@ -23,11 +23,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Subscription;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextClosedEvent;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
+import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.util.context.Context;
@@ -35,7 +37,7 @@ import reactor.util.context.ContextView;
 
 /**
  * A topic that carries Spring events between instances. Listeners are called for one event at a time, on dedicated
- * threads, from when the node is bound until it stops. They are called after the evictions that preceded the event.
+ * threads, from when the node is ready until it stops. They are called after the evictions that preceded the event.
  *
  * <p>Events wait in the node's bounded backlog. Listeners that exceed {@link #LISTENER_TIMEOUT} keep running, but the
  * next event does not wait for them. Once they occupy all threads, each event is dropped after the same timeout.
@@ -192,7 +194,25 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
                 .with(ONE_BY_ONE.withOwnMessages(echo))
                 .acknowledgeable()
                 .doFinally(end -> reportAbandoned())
-                .subscribe(this::next));
+                .subscribeWith(new Receiver()));
+    }
+
+    /** Leaves the events in the node's backlog until it is ready, because listeners may read its maps. */
+    private final class Receiver extends BaseSubscriber<Acknowledgeable<Envelope<Bytes>>> {
+
+        @Override
+        protected void hookOnSubscribe(Subscription upstream) {
+            grapevine
+                    .ready()
+                    .onErrorComplete()
+                    .doFinally(end -> requestUnbounded())
+                    .subscribe();
+        }
+
+        @Override
+        protected void hookOnNext(Acknowledgeable<Envelope<Bytes>> item) {
+            next(item);
+        }
     }
 
     private void reportAbandoned() {
