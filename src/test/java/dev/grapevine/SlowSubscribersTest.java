@@ -97,7 +97,7 @@ class SlowSubscribersTest {
         publish(10);
 
         assertThat(LogLines.of("dev.grapevine.runtime.node.NodeShutdown", this::stop))
-                .anyMatch(line -> line.matches("slow/one: stopped with 9 messages.*"));
+                .anyMatch(line -> line.matches("slow/one: stopped in .* may be lost: 9 messages not yet consumed"));
     }
 
     @Test

@@ -49,6 +49,9 @@ final class LeaveCoordinator {
         /** Dials the unreachable members, and returns how many have not rejected a dial since the given time. */
         int reconnect(long since);
 
+        /** Returns how many linked members have yet to confirm the last messages. A late one may request repairs. */
+        int awaitReceipts(boolean areLate);
+
         /** Announces the leave; {@link LeaveCoordinator#confirmed} follows. */
         void announce();
     }
@@ -65,6 +68,7 @@ final class LeaveCoordinator {
     private long since;
     private long limit;
     private long nextPoll;
+    private long redialFrom;
     private long transferred;
 
     /** The amount of data that was abandoned. It is not waited for again unless a new link opens. */
@@ -90,6 +94,7 @@ final class LeaveCoordinator {
         since = now.nanos();
         limit = Durations.toNanos(timeout, maxNanos);
         nextPoll = since;
+        redialFrom = since;
     }
 
     void announce() {
@@ -122,7 +127,12 @@ final class LeaveCoordinator {
         long waited = now.nanos() - since;
         long alone = stores.heldAlone(target, cluster::stays);
         boolean owesState = alone > 0 && alone != givenUp && waited < limit;
-        if (owesState && !cluster.isLinked() && (unreached > 0 || cluster.isSeeking())) {
+        boolean isFinal = lifecycle.hasReached(Phase.HANDING_OVER);
+        boolean awaitsReaders = isFinal && cluster.hasPublished();
+        int silent = awaitsReaders ? cluster.awaitReceipts(waited >= POLL_NANOS) : 0;
+        redialFrom = silent > 0 ? now.nanos() : redialFrom;
+        boolean owesFirstMessages = stores.isInInitialSync() && cluster.hasPublished() && waited < limit;
+        if ((owesState || owesFirstMessages) && !cluster.isLinked() && (unreached > 0 || cluster.isSeeking())) {
             return;
         }
         if (!cluster.owesEarlyMessages()) {
@@ -135,9 +145,9 @@ final class LeaveCoordinator {
             }
             return;
         }
-        boolean isFinal = lifecycle.hasReached(Phase.HANDING_OVER);
-        int readers = isFinal && cluster.hasPublished() ? unreached : 0;
-        boolean owesMessages = cluster.isSeeking() || (readers > 0 && (waited < REDIAL_NANOS || !cluster.isLinked()));
+        int readers = silent + (awaitsReaders ? unreached : 0);
+        boolean owesMessages = cluster.isSeeking()
+                || (readers > 0 && (now.nanos() - redialFrom < REDIAL_NANOS || !cluster.isLinked()));
         if ((isFinal || confirmed) && (!owesMessages || waited >= limit)) {
             givenUp = alone;
             long left = endRound();

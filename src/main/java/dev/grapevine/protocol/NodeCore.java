@@ -76,6 +76,7 @@ public final class NodeCore {
     private final GossipTuner tuner;
     private final PeerMonitor monitor = new PeerMonitor();
     private final TailLossDetector tailLoss;
+    private final FinalReceipts receipts;
     private final TreeSet<Origin> linked = new TreeSet<>();
 
     private final PeerCapabilities capabilities = new PeerCapabilities();
@@ -118,6 +119,7 @@ public final class NodeCore {
                 capabilities,
                 () -> latest.nanos() - now.nanos());
         this.tailLoss = new TailLossDetector(topics, joins, out, capabilities);
+        this.receipts = new FinalReceipts(tailLoss, out);
         this.relays = new RelayRouter(self, linked, topics, capabilities);
         this.stores = new AntiEntropyCore(self.origin(), lifecycle, settings.antiEntropy(), random, now, capabilities);
         overlay.deployment().setStartingCheck(stores::lacksReadyPeer);
@@ -199,9 +201,6 @@ public final class NodeCore {
             topics.demandKnown();
         } else if (input instanceof Input.OfReplay replay) {
             topics.replay(replay, now, out);
-        } else if (input instanceof Input.EndPublishing) {
-            tailLoss.finish(linked);
-            topics.endPublishing(now, out);
         } else {
             throw unhandled(input);
         }
@@ -230,6 +229,8 @@ public final class NodeCore {
             departure.announce();
             lifecycle.enter(Phase.HANDING_OVER);
             stores.stopWriting(now, out);
+            tailLoss.finish(linked);
+            topics.endPublishing(now, out);
             departure.begin(handOver.maxNanos(), now);
         } else if (input instanceof Input.Confirm wanted) {
             stores.confirm(wanted, swim.present().keySet(), overlay.isPartial(), now, out);
@@ -293,6 +294,7 @@ public final class NodeCore {
             calls.receive(peer, segment);
         } else if (frame instanceof DisseminationFrame publication) {
             tailLoss.heard(peer, publication, now.nanos());
+            receipts.receive(peer, publication);
             topics.receive(peer, publication, now, out);
         } else if (frame instanceof MembershipFrame membership) {
             swim.receive(peer, membership, now, fromSwim(now));
@@ -677,7 +679,23 @@ public final class NodeCore {
 
         @Override
         public int reconnect(long since) {
-            return overlay.reconnect(since, latest, out);
+            return overlay.reconnect(since, stores.isInInitialSync(), latest, out);
+        }
+
+        @Override
+        public int awaitReceipts(boolean areLate) {
+            int outstanding = 0;
+            for (Origin peer : linked) {
+                if (stays(peer)
+                        && capabilities.supports(peer, Capability.FLOW_CONTROL)
+                        && receipts.await(peer, latest.nanos())) {
+                    outstanding++;
+                }
+            }
+            if (outstanding > 0 && areLate) {
+                topics.expectRepairs(latest);
+            }
+            return outstanding;
         }
 
         @Override

@@ -22,7 +22,15 @@ record NodeStopper(Grapevine grapevine, ConfigurableApplicationContext context, 
             destroyExecutors(beans);
         }
         Mono<Void> flushed = Mono.when(pending.stream().map(PendingSends::flush).toList());
-        return grapevine.stop().contextWrite(subscriber -> subscriber.put(StopHook.class, new StopHook(flushed)));
+        long earlier = lostEvents();
+        StopHook hook = new StopHook(flushed, () -> lostEvents() - earlier);
+        return grapevine.stop().contextWrite(subscriber -> subscriber.put(StopHook.class, hook));
+    }
+
+    private long lostEvents() {
+        return pending.stream()
+                .mapToLong(sends -> sends.lostEvents().getAsLong())
+                .sum();
     }
 
     /**

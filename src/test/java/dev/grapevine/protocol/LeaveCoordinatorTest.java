@@ -200,6 +200,11 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
     }
 
     @Override
+    public int awaitReceipts(boolean areLate) {
+        return 0;
+    }
+
+    @Override
     public void announce() {
         effects.add(new Effect.JoinChanged(null));
     }

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** A member takes part in the cluster until it closes, and its announced departure is not a crash. */
@@ -70,6 +71,44 @@ class LeavingMemberTest {
         cluster.advance(Duration.ofMinutes(1));
 
         assertThat(received).hasValue(100);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 6, 8})
+    void aStoppingPublisherWaitsForAPausedSubscriber(int seconds) {
+        SimulatedCluster cluster = form(1);
+        AtomicInteger received = new AtomicInteger();
+        cluster.node(1).topic("orders", Codecs.utf8()).messages().subscribe(message -> received.incrementAndGet());
+        cluster.advance(Duration.ofSeconds(1));
+        cluster.stall(1, Duration.ofSeconds(seconds));
+        cluster.await(
+                cluster.node(0)
+                        .topic("orders", Codecs.utf8())
+                        .publishAll(Flux.just("x".repeat(200)).repeat(1_999)),
+                TIMEOUT);
+
+        cluster.stop(0);
+        cluster.advance(Duration.ofSeconds(30));
+
+        assertThat(received).hasValue(2_000);
+    }
+
+    @Test
+    void aJoinerThatStopsBeforeItsFirstLinkRedialsItsSeeds() {
+        SimulatedCluster cluster = form(1);
+        AtomicInteger received = new AtomicInteger();
+        cluster.node(0).topic("orders", Codecs.utf8()).messages().subscribe(message -> received.incrementAndGet());
+        cluster.grow(4);
+        cluster.partition(Set.of(3), Set.of(0, 1, 2));
+        cluster.advance(Duration.ofMillis(500));
+        cluster.await(cluster.node(3).topic("orders", Codecs.utf8()).publish("first"), TIMEOUT);
+
+        cluster.stop(3);
+        cluster.advance(Duration.ofSeconds(1));
+        cluster.heal();
+        cluster.advance(Duration.ofSeconds(30));
+
+        assertThat(received).hasValue(1);
     }
 
     @Test

@@ -69,7 +69,7 @@ class ShutdownStepsTest {
     @Test
     void pendingSendsThatNeverEndStayWithinTheDeadline() {
         startStuckJob();
-        Context hook = Context.of(StopHook.class, new StopHook(Mono.never()));
+        Context hook = Context.of(StopHook.class, new StopHook(Mono.never(), () -> 0));
 
         assertThat(time(node.stop().contextWrite(hook))).isBetween(Duration.ofSeconds(21), Duration.ofSeconds(22));
     }
@@ -97,6 +97,15 @@ class ShutdownStepsTest {
         assertThat(summary())
                 .endsWith("handed over: nothing; interrupted: nothing; may be lost: 1 changes to maps and queues,"
                         + " 1 unreachable members' share of the last messages");
+    }
+
+    @Test
+    void theSummaryIncludesTheEventsThatAnIntegrationHasLost() {
+        node.stop()
+                .contextWrite(Context.of(StopHook.class, new StopHook(Mono.empty(), () -> 39)))
+                .subscribe();
+
+        assertThat(summary()).endsWith("may be lost: 39 shared events");
     }
 
     private void startStuckJob() {

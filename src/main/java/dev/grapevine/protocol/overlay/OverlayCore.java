@@ -354,11 +354,14 @@ public final class OverlayCore {
      * Dials the members of a full mesh that may be behind a partition, dead ones too, with a short backoff.
      *
      * @param since when the attempt began; a member that has rejected a dial since then is given up
+     * @param withSeeds whether the seeds count too, because this member may not know its cluster yet
      * @return how many may still answer
      */
-    public int reconnect(long since, Time now, Effects out) {
+    public int reconnect(long since, boolean withSeeds, Time now, Effects out) {
         List<DialTarget> candidates = targets.select(target -> !view.isActive()
-                && (target.member != null ? !links.isLinked(target.member) : lost.isAt(target.address))
+                && (target.member != null
+                        ? !links.isLinked(target.member)
+                        : lost.isAt(target.address) || (withSeeds && target.seed))
                 && !target.self
                 && (!target.rejected || target.failedAt - since < 0));
         for (DialTarget target : candidates) {

@@ -133,9 +133,6 @@ public sealed interface Input {
     /** All subscribers so far have been reported as {@link DemandChanged}, so streams without any may be muted. */
     record DemandKnown() implements OfTopic {}
 
-    /** The node has left and accepts no more messages, so its streams are final. */
-    record EndPublishing() implements OfTopic {}
-
     /** A command from a subscription that replays retained messages. */
     sealed interface OfReplay extends OfTopic {}
 
@@ -252,7 +249,7 @@ public sealed interface Input {
     }
 
     /**
-     * Waits until the remaining members have the writes that only this member holds. Always completed by
+     * Ends the writes and messages, and waits until the remaining members have the last ones. Always completed by
      * {@link Effect.HandedOver} within the hand-over timeout and the given limit.
      */
     record HandOver(long maxNanos) implements OfStore {}

@@ -234,6 +234,11 @@ public final class DisseminationCore implements PublishCapacity {
         return joinGuard.isWaiting();
     }
 
+    /** Gives a peer that may have missed messages the time to request them before this member stops. */
+    public void expectRepairs(Time now) {
+        local.expectRepairs(now.nanos());
+    }
+
     public boolean hasPublished() {
         return !local.streams().isEmpty();
     }

@@ -1,11 +1,13 @@
 package dev.grapevine.runtime.node;
 
 import dev.grapevine.internal.LogSanitizer;
+import dev.grapevine.protocol.stores.ReadinessCondition;
 import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.InitialSync.Stage;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,12 +24,14 @@ final class InitialSyncLog {
 
     private final LongSupplier nanos;
     private final Supplier<String> node;
+    private final IntSupplier members;
     private final Set<String> logged = new HashSet<>();
     private @Nullable InitialSync current;
     private long began;
     private boolean refused;
 
-    InitialSyncLog(LongSupplier nanos, Supplier<String> node) {
+    InitialSyncLog(LongSupplier nanos, Supplier<String> node, IntSupplier members) {
+        this.members = members;
         this.nanos = nanos;
         this.node = node;
     }
@@ -51,6 +55,9 @@ final class InitialSyncLog {
             began = nanos.getAsLong();
         }
         Stage before = current == null ? Stage.SEEKING : current.stage();
+        boolean foundNobody = before == Stage.SEEKING
+                && current != null
+                && current.unmetConditions().contains(ReadinessCondition.GRACE_PERIOD.label());
         current = changed;
         refusalsChanged(changed.refusals());
         if (changed.stage() == before) {
@@ -68,6 +75,8 @@ final class InitialSyncLog {
                     changed.unmetConditions());
         } else if (before == Stage.TIMED_OUT && changed.stage() == Stage.COMPLETE) {
             log.info("{}: initial sync completed after its timeout", node.get());
+        } else if (foundNobody && changed.stage() == Stage.COMPLETE && members.getAsInt() <= 1) {
+            log.info("{}: found no peer within readyGracePeriod; ready with only its own data", node.get());
         }
     }
 

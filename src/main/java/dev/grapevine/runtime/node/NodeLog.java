@@ -54,7 +54,7 @@ final class NodeLog {
         this.seeds = seeds;
         this.nanos = nanos;
         this.membership = new MembershipLog(nanos, size, line -> log.info("{}: {}", node, LogSanitizer.sanitize(line)));
-        this.initialSync = new InitialSyncLog(nanos, () -> node);
+        this.initialSync = new InitialSyncLog(nanos, () -> node, size);
         this.refusals = new RefusalLog(nanos, line -> log.warn("{}: {}", node, LogSanitizer.sanitize(line)));
     }
 

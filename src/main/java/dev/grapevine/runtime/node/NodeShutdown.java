@@ -67,7 +67,7 @@ public final class NodeShutdown {
 
     private long drainEnd;
     private long earlierDeadLetters;
-    private volatile Mono<Void> hook = Mono.empty();
+    private volatile StopHook hook = new StopHook(Mono.empty(), () -> 0);
 
     /** Whether code on a user thread has subscribed to the stop, so that a topic handler may be waiting for it. */
     private volatile boolean isAwaitedByUser;
@@ -97,7 +97,7 @@ public final class NodeShutdown {
     /** A caller on one of the node's user threads may block there, so it is signalled before they are disposed. */
     public Mono<Void> stop() {
         return Mono.deferContextual(subscriber -> {
-            subscriber.<StopHook>getOrEmpty(StopHook.class).ifPresent(given -> hook = given.work());
+            subscriber.<StopHook>getOrEmpty(StopHook.class).ifPresent(given -> hook = given);
             boolean isOwnThread = node.config().ownsThreads()
                     && node.userThreads().stream()
                             .anyMatch(scheduler -> scheduler instanceof UserThreads users && users.isCurrent());
@@ -204,20 +204,17 @@ public final class NodeShutdown {
 
     private Mono<Void> handOver() {
         PeerLinks links = bound().links();
-        Mono<Void> flushed = await(Cutoff.MESSAGES, FLUSH_LIMIT, links::isDrained);
         return Flux.concat(
                         awaitWork(calls.jobs()::isIdle), // those enqueued since the drain
                         Mono.defer(this::releaseWork),
-                        Mono.defer(() -> awaitEnd(logged("send pending events", hook), Cutoff.RELEASE, eventLoop())),
+                        Mono.defer(() -> awaitEnd(
+                                        logged("send pending events", hook.work()), Cutoff.RELEASE, eventLoop()))
+                                .publishOn(eventLoop()),
                         await(Cutoff.RELEASE, TRANSFER_LIMIT, links::isFetched),
-                        Mono.defer(this::handOverState),
-                        flushed,
-                        Mono.fromRunnable(() -> {
-                            node.ingress().endPublishing();
-                            node.commands().accept(new Input.EndPublishing());
-                        }),
+                        await(Cutoff.RELEASE, FLUSH_LIMIT, links::isDrained),
+                        Mono.defer(this::handOverData),
                         await(Cutoff.MESSAGES, TRANSFER_LIMIT, links::isCaughtUp),
-                        flushed)
+                        await(Cutoff.MESSAGES, FLUSH_LIMIT, links::isDrained))
                 .then();
     }
 
@@ -238,18 +235,19 @@ public final class NodeShutdown {
                 }));
     }
 
-    /** Refuses further writes, which no peer would receive. */
-    private Mono<Void> handOverState() {
+    /** Refuses further writes and messages, which no peer would receive. */
+    private Mono<Void> handOverData() {
         node.ingress().endWrites();
+        node.ingress().endPublishing();
         Mono<Effect.HandedOver> begin = Mono.fromRunnable(() ->
                 node.commands().accept(new Input.HandOver(until(Cutoff.STATE).toNanos())));
         return Flux.merge(node.views().handedOver().take(1), begin) // subscribe first: the answer may be synchronous
                 .doOnNext(result -> {
-                    boolean isLoss = node.views().currentJoinState().isPresent()
-                            && node.log()
-                                    .leftBehind(result.left(), node.storage().isStoring());
+                    boolean isStored = node.storage().isStoring();
+                    boolean isAlarming = node.views().currentJoinState().isPresent()
+                            && node.log().leftBehind(result.left(), isStored);
                     summary.handedOver(result.transferred(), "changes to maps and queues");
-                    summary.lost(isLoss ? result.left() : 0, "changes to maps and queues");
+                    summary.lost(isStored ? 0 : result.left(), "changes to maps and queues", isAlarming);
                     summary.lost(result.unreached(), "unreachable members' share of the last messages");
                 })
                 .then();
@@ -332,6 +330,7 @@ public final class NodeShutdown {
         summary.lost(calls.givenUpSends() - earlierDeadLetters, "sends that became dead letters");
         summary.lost(calls.unconsumedDeadLetters(), "dead letters not yet consumed");
         summary.lost(node.views().topics().unconsumed(), "messages not yet consumed");
+        summary.lost(hook.lostEvents().getAsLong(), "shared events");
         String line = node.log().node() + ": stopped in " + elapsed() / 1_000_000 + " ms; " + summary;
         if (!summary.isClean()) {
             log.warn("{}", line);

@@ -9,6 +9,7 @@ final class ShutdownSummary {
     private final List<String> handedOver = new ArrayList<>();
     private final List<String> interrupted = new ArrayList<>();
     private final List<String> lost = new ArrayList<>();
+    private boolean hasAlarmingLoss;
 
     void handedOver(long count, String what) {
         add(handedOver, count, what);
@@ -19,7 +20,13 @@ final class ShutdownSummary {
     }
 
     void lost(long count, String what) {
+        lost(count, what, true);
+    }
+
+    /** A member that was always alone is expected to lose its state. */
+    synchronized void lost(long count, String what, boolean isAlarming) {
         add(lost, count, what);
+        hasAlarmingLoss |= isAlarming && count > 0;
     }
 
     private synchronized void add(List<String> items, long count, String what) {
@@ -29,7 +36,7 @@ final class ShutdownSummary {
     }
 
     synchronized boolean isClean() {
-        return interrupted.isEmpty() && lost.isEmpty();
+        return interrupted.isEmpty() && !hasAlarmingLoss;
     }
 
     @Override

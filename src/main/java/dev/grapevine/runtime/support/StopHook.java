@@ -1,6 +1,12 @@
 package dev.grapevine.runtime.support;
 
+import java.util.function.LongSupplier;
 import reactor.core.publisher.Mono;
 
-/** Work that {@code stop()} awaits within its deadline, if its subscriber's context has one under this class. */
-public record StopHook(Mono<Void> work) {}
+/**
+ * An integration's part in {@code stop()}, which finds it under this class in its subscriber's context.
+ *
+ * @param work is awaited within the deadline
+ * @param lostEvents supplies a count for the summary
+ */
+public record StopHook(Mono<Void> work, LongSupplier lostEvents) {}

@@ -83,7 +83,7 @@ public class GrapevineCacheAutoConfiguration {
     @Bean
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     PendingSends grapevinePendingEvictions(SharedCaches caches) {
-        return new PendingSends(caches.flush());
+        return new PendingSends(caches.flush(), () -> 0);
     }
 
     /** Runs right after the node is ready, so that the join cannot clear caches that other runners have warmed up. */

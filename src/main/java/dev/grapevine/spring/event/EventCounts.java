@@ -80,6 +80,10 @@ final class EventCounts {
         }
     }
 
+    long dropped() {
+        return tally(Outcome.NOT_SENT).count.sum() + tally(Outcome.LOST).count.sum();
+    }
+
     void each(BiConsumer<Outcome, LongAdder> counter) {
         tallies.forEach((outcome, tally) -> counter.accept(outcome, tally.count));
     }

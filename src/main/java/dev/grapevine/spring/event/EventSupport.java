@@ -81,6 +81,8 @@ class EventSupport {
     @Bean
     PendingSends grapevinePendingEvents(List<EventTopic> topics) {
         return new PendingSends(
-                Flux.fromIterable(topics).flatMap(EventTopic::flush).then());
+                Flux.fromIterable(topics).flatMap(EventTopic::flush).then(), () -> topics.stream()
+                        .mapToLong(topic -> topic.counts().dropped())
+                        .sum());
     }
 }

@@ -255,6 +255,10 @@ public final class LocalStreams {
         return unfetched(now) > 0 && now - announcedAt < RECENT_NANOS;
     }
 
+    public void expectRepairs(long now) {
+        repairedAt = now;
+    }
+
     /** Peers do not acknowledge messages, so they count as repaired when they have requested nothing for a second. */
     public boolean isRepairing(long now) {
         return repairedAt != null && now - repairedAt < ReaderInterest.SILENCE_NANOS;
