@@ -248,9 +248,11 @@ final class RollingMember {
                         map.put(key + number, "written by " + key),
                         map.put("latest", key + number))
                 .then();
+        // A removal waits for the initial sync, which would stall the rounds of a refused member.
+        Mono<Void> removal = node.initialSync().isReady() ? map.remove(key + (number - 1)) : Mono.empty();
         return number % LARGE_EVERY != 0
                 ? now
-                : now.then(large.publish(number / LARGE_EVERY + LARGE)).then(map.remove(key + (number - 1)));
+                : now.then(large.publish(number / LARGE_EVERY + LARGE)).then(removal);
     }
 
     /** What this member has been given of the causal topic, which nobody may be given later than what it says now. */
