@@ -249,7 +249,8 @@ final class RollingMember {
                         map.put("latest", key + number))
                 .then();
         // A removal waits for the initial sync, which would stall the rounds of a refused member.
-        Mono<Void> removal = node.initialSync().isReady() ? map.remove(key + (number - 1)) : Mono.empty();
+        Mono<Void> remove = map.remove(key + (number - 1));
+        Mono<Void> removal = node.initialSync().isReady() ? remove : Mono.fromRunnable(remove::subscribe);
         return number % LARGE_EVERY != 0
                 ? now
                 : now.then(large.publish(number / LARGE_EVERY + LARGE)).then(removal);

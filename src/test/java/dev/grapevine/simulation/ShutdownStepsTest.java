@@ -10,6 +10,7 @@ import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.runtime.support.StopHook;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
@@ -106,6 +107,38 @@ class ShutdownStepsTest {
                 .subscribe();
 
         assertThat(summary()).endsWith("may be lost: 39 shared events");
+    }
+
+    @Test
+    void theSummaryCountsALeaseThatWasLostDuringTheDrain() {
+        node.leases(Replicas.all())
+                .run("a", LIMIT, lease -> Mono.never())
+                .onErrorComplete()
+                .subscribe();
+        cluster.advance(Duration.ofSeconds(1));
+        time(node.leave());
+        cluster.stall(0, Duration.ofSeconds(12));
+
+        assertThat(summary()).contains("interrupted: 1 calls under leases;");
+    }
+
+    @Test
+    void aJoinerDoesNotRepeatTheJobsThatTheLastMemberIsDraining() {
+        List<String> runs = new ArrayList<>();
+        time(cluster.node(1).stop());
+        time(exports.work(job -> {
+            runs.add(job.value());
+            return Mono.delay(Duration.ofSeconds(15), cluster.scheduler());
+        }));
+        time(exports.enqueue("a"));
+        cluster.stop(0);
+        cluster.advance(Duration.ofSeconds(2));
+
+        cluster.grow(3);
+        time(cluster.node(2).queue("exports", Codecs.utf8()).work(job -> Mono.just(runs.add(job.value()))));
+        cluster.advance(LIMIT);
+
+        assertThat(runs).containsExactly("a");
     }
 
     private void startStuckJob() {

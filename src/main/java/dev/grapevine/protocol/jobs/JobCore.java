@@ -197,6 +197,7 @@ public final class JobCore {
             next = Math.min(next, Math.min(adopter.advance(context, false), untilTimer()));
             attempts.dispatch();
         } else {
+            workers.markRunning();
             next = Math.min(next, canHandOver() ? release(false) : workOff());
         }
         attempts.agree(!wasReleased && isReleased(index.self)); // the others may be stopping too

@@ -66,6 +66,20 @@ final class WorkerTracker {
         }
     }
 
+    /** Marks the own jobs that run here, so that a member that joins after their release does not adopt them. */
+    void markRunning() {
+        for (Run run : executions.values()) {
+            JobEntry entry = index.get(run.key, run.serial);
+            if (entry != null
+                    && entry.lane != null
+                    && index.isMine(entry)
+                    && !entry.state.isRunning()
+                    && entry.state.attempts() < run.attempt) {
+                table.update(entry, entry.state.with(JobState.Phase.RUNNING, index.self));
+            }
+        }
+    }
+
     /**
      * Handles the end of a run, and returns its job if that remains.
      *

@@ -29,6 +29,10 @@ final class ConcurrencyLimiter {
         return !invocation.hasSlot && prefetched.remove(invocation);
     }
 
+    synchronized boolean isWaiting(Invocation invocation) {
+        return !invocation.hasSlot;
+    }
+
     /** Takes note that an invocation has ended, and returns the one that may start in its place, if any. */
     synchronized @Nullable Invocation release(Invocation ended) {
         if (!ended.hasSlot) {

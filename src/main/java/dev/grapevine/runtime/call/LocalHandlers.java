@@ -161,7 +161,7 @@ final class LocalHandlers {
         Invocation invocation = invocations.get(execution);
         if (invocation != null) {
             gateway.signals.add(invocation::interrupt);
-            if (lifecycle.hasReached(Phase.DRAINING)) {
+            if (lifecycle.hasReached(Phase.DRAINING) && !invocation.registration.limiter.isWaiting(invocation)) {
                 interrupted.add(execution);
             }
         }

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ public final class LeaseRuntime {
     private final Set<LeaseRequest> requests = ConcurrentHashMap.newKeySet();
     private final Sinks.Empty<Void> resigned = Sinks.empty();
     private final Sinks.Empty<Void> stopped = Sinks.empty();
+    private final AtomicInteger lostWhileLeaving = new AtomicInteger();
     private volatile @Nullable ClaimTable table;
     private boolean hasLeftPeers;
 
@@ -149,6 +151,9 @@ public final class LeaseRuntime {
                 .then(Mono.defer(() -> onEventLoop(remove) ? request.released() : Mono.empty()))
                 .takeUntilOther(stopped.asMono())
                 .doOnTerminate(() -> {
+                    if (hasResigned() && request.loss() != null) {
+                        lostWhileLeaving.incrementAndGet();
+                    }
                     requests.remove(request);
                     leased.released();
                 });
@@ -263,9 +268,9 @@ public final class LeaseRuntime {
         return requests.isEmpty();
     }
 
-    /** Cancels the remaining calls, and returns their number. Runs on the event loop. */
+    /** Cancels the remaining calls, and counts them and those that lost their lease since the leave. Runs on the event loop. */
     public int abort() {
-        int open = requests.size();
+        int open = requests.size() + lostWhileLeaving.get();
         contenders.values().forEach(contender -> contender.abort(STOPPING));
         return open;
     }

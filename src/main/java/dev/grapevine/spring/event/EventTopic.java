@@ -281,6 +281,12 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
                     gap.count(),
                     "Events were lost on topic " + gap.topic() + " (" + gap.reason() + "): " + remedy,
                     null);
+        } else {
+            counts.problem(
+                    Outcome.LOST,
+                    0,
+                    "The last events of a member that is gone may be missing on topic " + gap.topic(),
+                    null);
         }
     }
 
