@@ -7,10 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.replicated.Replicas;
+import dev.grapevine.simulation.Seeds;
 import dev.grapevine.simulation.SimulatedCluster;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,9 +42,18 @@ class LeavingMemberTest {
 
     @ParameterizedTest
     @CsvSource({
-        "all, 1, 1, 1, 0", "all, 2, 1, 1, 0", "all, 3, 1, 2, 0", "all, 2, 1, 2, 1", "all, 3, 1, 3, 2",
-        "majority, 2, 1, 1, 0", "majority, 2, 2, 1, 1", "majority, 4, 3, 1, 0", "majority, 4, 3, 2, 0",
-                "majority, 2, 1, 2, 1"
+        "all, 1, 1, 1, 0",
+        "all, 2, 1, 1, 0",
+        "all, 3, 1, 2, 0",
+        "all, 2, 1, 2, 1",
+        "all, 3, 1, 3, 2",
+        "majority, 2, 1, 1, 0",
+        "majority, 2, 2, 1, 1",
+        "majority, 4, 3, 1, 0",
+        "majority, 4, 3, 2, 0",
+        "majority, 2, 1, 2, 1",
+        "majority, 3, 3, 3, 0",
+        "majority, 5, 3, 5, 0"
     })
     void oneOfSimultaneousCallersIsTheFirst(String rule, int members, int expected, int leaving, int refused) {
         SimulatedCluster cluster = start(members, expected);
@@ -78,6 +91,61 @@ class LeavingMemberTest {
 
         assertThat(cluster.await(cluster.node(0).leases(Replicas.majority()).once("a", SOON), SOON))
                 .isTrue();
+    }
+
+    @Test
+    void locksLastThroughTheDrainWhenAllMembersStopTogether() {
+        SimulatedCluster cluster = start(3, 3);
+        AtomicInteger done = new AtomicInteger();
+        for (int member = 0; member < 3; member++) {
+            cluster.node(member)
+                    .leases(Replicas.majority())
+                    .run("n" + member, SOON, lease -> Mono.delay(ofSeconds(15), cluster.scheduler()))
+                    .onErrorComplete()
+                    .subscribe(tick -> done.incrementAndGet());
+        }
+        cluster.advance(ofSeconds(1));
+
+        List.of(0, 1, 2).forEach(cluster::stop);
+        cluster.advance(SOON);
+
+        assertThat(done).hasValue(3);
+    }
+
+    @Test
+    void aLockHasOneHolderWhileAllMembersLeaveAroundAPartition() {
+        Seeds.run("lease.LeavingMemberTest", 100, seed -> {
+            Random random = new Random(seed * 7_919);
+            int size = 3 + random.nextInt(5);
+            SimulatedCluster cluster = start(size, 2 + random.nextInt(2));
+            AtomicInteger holders = new AtomicInteger();
+            AtomicInteger most = new AtomicInteger();
+            Mono<Long> work = Mono.using(
+                    () -> most.accumulateAndGet(holders.incrementAndGet(), Math::max),
+                    held -> Mono.delay(ofSeconds(2), cluster.scheduler()),
+                    held -> holders.decrementAndGet());
+            List<Set<Integer>> sides = List.of(new HashSet<>(), new HashSet<>());
+            for (int member = 0; member < size; member++) {
+                sides.get(member < 2 ? member : random.nextInt(2)).add(member);
+                cluster.node(member)
+                        .leases(Replicas.majority())
+                        .run("a", ofSeconds(3), lease -> work)
+                        .onErrorComplete()
+                        .then(Mono.delay(ofMillis(200), cluster.scheduler()))
+                        .repeat()
+                        .subscribe();
+                Mono.delay(ofMillis(random.nextInt(2_000)), cluster.scheduler())
+                        .then(cluster.node(member).leave())
+                        .subscribe();
+            }
+            cluster.advance(ofMillis(500 + random.nextInt(3_000)));
+            cluster.partition(sides.get(0), sides.get(1));
+            cluster.advance(ofSeconds(60));
+            cluster.heal();
+            cluster.advance(ofSeconds(20));
+
+            assertThat(most).hasValue(1);
+        });
     }
 
     @Test

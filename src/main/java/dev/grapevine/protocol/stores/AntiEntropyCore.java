@@ -269,6 +269,7 @@ public final class AntiEntropyCore {
             links.add(-index - 1, peer);
         }
         stores.linkUp(peer, out);
+        recovery.linked(peer);
         if (capabilities.supports(peer, Capability.INVENTORY)) {
             inventories.linkUp(peer, now, out);
         } else {
@@ -420,6 +421,7 @@ public final class AntiEntropyCore {
 
     /** Returns the writes to the {@link Census} with which this member announces its leave. */
     public List<Input.Write> leave() {
+        links.forEach(recovery::linked);
         return censusWriter.leave();
     }
 

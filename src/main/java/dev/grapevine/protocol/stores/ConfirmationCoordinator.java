@@ -193,7 +193,7 @@ final class ConfirmationCoordinator {
         boolean reading = false;
         for (PendingCall call : calls) {
             if (answer.number() > call.lastEarlierQuery && call.stores.contains(answer.store())) {
-                call.answered(place, there, !answer.recovering(), now);
+                call.answered(place, there, !answer.recovering() || recovery.isFellowLeaver(from), now);
                 reading |= !call.ordered;
             }
         }
@@ -221,9 +221,12 @@ final class ConfirmationCoordinator {
     }
 
     /** Returns whether the call has ended. */
-    private boolean advance(PendingCall call, Set<Origin> members, Time now, Effects out) {
+    private boolean advance(PendingCall call, Set<Origin> present, Time now, Effects out) {
         long elapsed = now.nanos() - call.startedAt;
-        int needed = recovery.needed(call.wanted, members);
+        boolean isAmongLeavers = recovery.isAmongLeavers(call.wanted, present);
+        Set<Origin> members = isAmongLeavers ? Set.copyOf(links) : present;
+        int needed =
+                isAmongLeavers ? recovery.neededAmongLeavers(members.size()) : recovery.needed(call.wanted, members);
         boolean read = call.ordered || hasRead(call, needed, members, elapsed);
         Bytes key = call.key;
         Verdict verdict = null;

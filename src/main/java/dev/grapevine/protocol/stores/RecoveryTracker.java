@@ -44,6 +44,9 @@ final class RecoveryTracker {
     /** The latest {@link #knownMembers()} of each peer. It falls when a member leaves. */
     private final Map<Origin, Integer> reports = new TreeMap<>();
 
+    /** The peers that this member has been linked to since its leave. */
+    private final Set<Origin> lastPeers = new HashSet<>();
+
     private boolean ready;
     private boolean recovered;
 
@@ -173,6 +176,34 @@ final class RecoveryTracker {
     /** Returns the size from which a majority is computed. */
     int size() {
         return census.size();
+    }
+
+    void linked(Origin peer) {
+        if (hasLeft()) {
+            lastPeers.add(peer);
+        }
+    }
+
+    /**
+     * Returns whether all members have left, so that those that still drain confirm a majority call among themselves. It
+     * then needs every linked one, and more than half of the {@link #lastPeers}, in case a link was lost to a partition.
+     */
+    boolean isAmongLeavers(Confirm call, Set<Origin> members) {
+        return hasLeft()
+                && call.majority()
+                && members.isEmpty()
+                && writers.expected() > 1
+                && census.absentVoters() == 0;
+    }
+
+    int neededAmongLeavers(int linked) {
+        return Math.max(linked, Math.max(size(), lastPeers.size() + 1) / 2) + 1;
+    }
+
+    /** Returns whether a peer abstains only because it has left, like this member. */
+    boolean isFellowLeaver(Origin peer) {
+        CensusEntry entry = hasLeft() ? census.get(peer) : null;
+        return entry != null && entry.isVoter() && writers.hasEnded(peer);
     }
 
     /**

@@ -210,7 +210,7 @@ final class LeaseContender {
     private void decide(long token, Time claimedAt, long readAt, List<LeaseRequest> asking) {
         Rivals rivals = table.rivals(prefix, key);
         Entry blocker = rivals.blocker(readAt); // a claim that expired after the read began may have been renewed
-        if (runtime.isOrphaned()) {
+        if (runtime.isOrphaned(options.rule())) {
             abort("this member has left the cluster, and no other remains");
         }
         LeaseRequest next = queue.isEmpty() ? null : queue.iterator().next();

@@ -21,6 +21,8 @@ public interface LeaseNode {
 
     List<Member> members();
 
+    int expectedMembers();
+
     /** Completes when the node is ready, and fails if it stops first. */
     Mono<Void> ready();
 

@@ -258,9 +258,9 @@ public final class LeaseRuntime {
         resigned.tryEmitEmpty();
     }
 
-    /** Members that have left do not ask each other, so when none remains, only the last one may acquire. */
-    boolean isOrphaned() {
-        return hasLeftPeers && node.members().isEmpty();
+    /** Members that have left ask each other only for a majority of several. Otherwise only the last one may acquire. */
+    boolean isOrphaned(Replicas rule) {
+        return hasLeftPeers && node.members().isEmpty() && !(rule.needsExpected() && node.expectedMembers() > 1);
     }
 
     /** Returns whether no lease is held or awaited. */

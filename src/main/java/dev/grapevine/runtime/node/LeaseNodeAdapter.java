@@ -55,6 +55,11 @@ public record LeaseNodeAdapter(NodeComponents node, DataTypeFactory dataTypes, S
     }
 
     @Override
+    public int expectedMembers() {
+        return node.config().expectedMembers();
+    }
+
+    @Override
     public Time now() {
         return node.config().environment().now();
     }
