@@ -111,6 +111,55 @@ class LeavingMemberTest {
         assertThat(received).hasValue(1);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 20, 500})
+    void theLastMembersShareTheBacklogOfOne(int millisApart) {
+        SimulatedCluster cluster = form(1);
+        List<String> done = new ArrayList<>();
+        cluster.onStart((index, node) -> queue(node)
+                .work(job ->
+                        Mono.delay(Duration.ofSeconds(2), cluster.scheduler()).doOnNext(tick -> done.add(job.value())))
+                .subscribe());
+        cluster.await(
+                Flux.range(0, 300)
+                        .flatMap(i -> queue(cluster.node(0)).enqueue("job " + i))
+                        .then(),
+                TIMEOUT);
+
+        for (int member = 0; member < 3; member++) {
+            cluster.stop(member);
+            cluster.advance(Duration.ofMillis(millisApart));
+        }
+        cluster.advance(Duration.ofSeconds(30));
+
+        assertThat(done).hasSize(300).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aJoinerRepeatsNoJobThatRunsOnAnyOfTheLastMembers() {
+        SimulatedCluster cluster = form(1);
+        List<String> started = new ArrayList<>();
+        cluster.onStart((index, node) -> queue(node)
+                .work(job -> {
+                    started.add(job.value());
+                    return Mono.delay(Duration.ofSeconds(15), cluster.scheduler());
+                })
+                .subscribe());
+        cluster.advance(Duration.ofSeconds(1));
+        cluster.await(
+                Flux.range(0, 30)
+                        .flatMap(i -> queue(cluster.node(0)).enqueue("job " + i))
+                        .then(),
+                TIMEOUT);
+        List.of(0, 1, 2).forEach(cluster::stop);
+        cluster.advance(Duration.ofSeconds(2));
+
+        cluster.grow(4);
+        cluster.advance(Duration.ofMinutes(1));
+
+        assertThat(started).hasSize(30).doesNotHaveDuplicates();
+    }
+
     @Test
     void longJobsFinishAlthoughTwoDeploysKillEachWorkerAfterItsLeave() {
         SimulatedCluster cluster = form(1);

@@ -1,7 +1,10 @@
 package dev.grapevine.protocol.jobs;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.Time;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -34,6 +37,7 @@ final class JobAdopter {
     /** The number of jobs at the head of a lane that a lost owner may have been running. */
     private static final int SUSPECTS_PER_LANE = 256;
 
+    private static final int MIN_KEPT = 32;
     private static final int JOBS_PER_AGREEMENT = 4_096;
 
     private final JobIndex index;
@@ -79,6 +83,34 @@ final class JobAdopter {
             }
         }
         return next;
+    }
+
+    /**
+     * Takes a share of the other last members' backlog for an idle worker, because they can no longer send it jobs. Each
+     * job has one possible taker, and the first quarter of a lane stays with its owner, which may be starting it.
+     */
+    void share(Predicate<CallName> isIdle) {
+        List<Origin> takers = index.owners().stream()
+                .filter(owner ->
+                        owner.releasedAt != null && index.now().nanos() - owner.releasedAt < LAST_RELEASE_NANOS)
+                .map(owner -> owner.origin)
+                .toList();
+        index.ownersWithLanes().stream()
+                .flatMap(owner -> owner.lanes.values().stream())
+                .filter(lane -> lane.key.group() != JobLane.RUNNING
+                        && !lane.hasSuspects()
+                        && takers.contains(lane.owner.origin)
+                        && isIdle.test(lane.key.queue().name))
+                .flatMap(lane -> lane.due.stream().skip(Math.max(MIN_KEPT, lane.due.size() / 4)))
+                .filter(entry -> !entry.isOrdered()
+                        && Collections.max(
+                                        takers,
+                                        Comparator.comparingLong(
+                                                taker -> JobIds.mix(entry.state.serial() ^ JobIds.hash(taker))))
+                                .equals(index.self))
+                .limit(JOBS_PER_AGREEMENT)
+                .toList()
+                .forEach(entry -> table.update(entry, entry.state.with(JobState.Phase.QUEUED, index.self)));
     }
 
     private long rank(Origin owner) {

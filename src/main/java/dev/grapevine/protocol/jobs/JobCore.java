@@ -197,8 +197,8 @@ public final class JobCore {
             next = Math.min(next, Math.min(adopter.advance(context, false), untilTimer()));
             attempts.dispatch();
         } else {
-            workers.markRunning();
             next = Math.min(next, canHandOver() ? release(false) : workOff());
+            workers.claim();
         }
         attempts.agree(!wasReleased && isReleased(index.self)); // the others may be stopping too
         return next;
@@ -243,7 +243,13 @@ public final class JobCore {
         }
         JobOwner self = index.findOwner(index.self);
         if (self == null || self.releasedAt == null || index.now().nanos() - self.releasedAt >= RENEWAL_NANOS) {
+            boolean isRenewal = isReleased(index.self); // by then the last members know of each other
             table.release();
+            if (isRenewal && self != null) {
+                adopter.share(queue -> hasWorker.test(queue)
+                        && self.lanes.keySet().stream()
+                                .noneMatch(lane -> lane.queue().name.equals(queue) && lane.group() != JobLane.RUNNING));
+            }
         }
         long next = adopter.advance(context, true);
         attempts.dispatch();

@@ -49,7 +49,7 @@ final class WorkerTracker {
         serials.merge(serial, 1, Integer::sum);
     }
 
-    /** Takes over the running jobs of owners that are gone. */
+    /** Takes over the running jobs of owners that are gone, and marks this member's own once it has left. */
     void claim() {
         if (executions.isEmpty() || index.ownersWithLanes().stream().noneMatch(JobOwner::isGone)) {
             return;
@@ -59,21 +59,7 @@ final class WorkerTracker {
             if (entry != null
                     && entry.lane != null
                     && entry.lane.owner.isGone()
-                    && !index.isMine(entry)
-                    && entry.state.attempts() < run.attempt) {
-                table.update(entry, entry.state.with(JobState.Phase.RUNNING, index.self));
-            }
-        }
-    }
-
-    /** Marks the own jobs that run here, so that a member that joins after their release does not adopt them. */
-    void markRunning() {
-        for (Run run : executions.values()) {
-            JobEntry entry = index.get(run.key, run.serial);
-            if (entry != null
-                    && entry.lane != null
-                    && index.isMine(entry)
-                    && !entry.state.isRunning()
+                    && !(index.isMine(entry) && entry.state.isRunning())
                     && entry.state.attempts() < run.attempt) {
                 table.update(entry, entry.state.with(JobState.Phase.RUNNING, index.self));
             }
