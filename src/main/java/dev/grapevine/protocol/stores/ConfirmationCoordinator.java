@@ -224,7 +224,7 @@ final class ConfirmationCoordinator {
     private boolean advance(PendingCall call, Set<Origin> present, Time now, Effects out) {
         long elapsed = now.nanos() - call.startedAt;
         boolean isAmongLeavers = recovery.isAmongLeavers(call.wanted, present);
-        Set<Origin> members = isAmongLeavers ? Set.copyOf(links) : present;
+        Set<Origin> members = isAmongLeavers ? new LinkedHashSet<>(links) : present;
         int needed =
                 isAmongLeavers ? recovery.neededAmongLeavers(members.size()) : recovery.needed(call.wanted, members);
         boolean read = call.ordered || hasRead(call, needed, members, elapsed);
