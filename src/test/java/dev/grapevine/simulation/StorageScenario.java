@@ -228,7 +228,12 @@ final class StorageScenario {
         cluster.awaitMembership(DEADLINE);
         // A confirmed write may still wait for members, and would change the state after the comparison.
         if (!cluster.runUntil(workload::allWritesEnded, DEADLINE)) {
-            throw cluster.failure("a write has not ended");
+            throw cluster.failure("a write has not ended: "
+                    + shuffledMembers().stream()
+                            .sorted()
+                            .map(cluster::node)
+                            .map(node -> node.self().origin() + " " + node.initialSync())
+                            .toList());
         }
         Duration end = cluster.time().plus(DEADLINE);
         for (String difference = difference(); difference != null; difference = difference()) {

@@ -136,7 +136,7 @@ final class InitialSyncTracker {
 
     void linkUp(Origin origin, Time now) {
         if (isTracking(now)) {
-            peers.put(origin, new SyncSource(origin, now));
+            peers.putIfAbsent(origin, new SyncSource(origin, now)); // a replaced link keeps its source
         }
     }
 

@@ -271,6 +271,17 @@ class InitialSyncTrackerTest {
         assertThat(readiness.incompleteMillis(now)).isZero();
     }
 
+    @Test
+    void aSourceWhoseLinkIsReplacedStillCompletesTheSync() {
+        StoreList held = new StoreList(true, List.of(new Held("flags", 5)));
+        link(PEER, held);
+        link(PEER, held);
+        readiness.digest(PEER, "flags", context(7), now);
+        here.put("flags", context(7));
+
+        assertThat(look(false)).isEmpty();
+    }
+
     private void loseReadyPeer() {
         readiness.linkUp(PEER, now);
         list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
