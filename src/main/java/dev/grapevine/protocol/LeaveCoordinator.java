@@ -131,14 +131,17 @@ final class LeaveCoordinator {
         boolean awaitsReaders = isFinal && cluster.hasPublished();
         int silent = awaitsReaders ? cluster.awaitReceipts(waited >= POLL_NANOS) : 0;
         redialFrom = silent > 0 ? now.nanos() : redialFrom;
+        boolean owesRemovals = stores.owesRemovals() && waited < limit;
         boolean owesFirstMessages = stores.isInInitialSync() && cluster.hasPublished() && waited < limit;
-        if ((owesState || owesFirstMessages) && !cluster.isLinked() && (unreached > 0 || cluster.isSeeking())) {
+        if ((owesState || owesRemovals || owesFirstMessages)
+                && !cluster.isLinked()
+                && (unreached > 0 || cluster.isSeeking())) {
             return;
         }
         if (!cluster.owesEarlyMessages()) {
             announce();
         }
-        if (owesState && cluster.isLinked()) {
+        if ((owesState || owesRemovals) && cluster.isLinked()) {
             if (now.nanos() - nextPoll >= 0) {
                 nextPoll = now.nanos() + POLL_NANOS;
                 stores.handOver(target, cluster::stays, out);

@@ -150,6 +150,13 @@ class JoinerWritesTest {
     }
 
     @Test
+    void aStopRightAfterTheStartKeepsARemovalFromBeforeIt() {
+        completes(3000, map(joiner).remove("a").then(joiner.start()).then(joiner.stop()));
+
+        assertThat(map(first).snapshot()).isEqualTo(Map.of("b", "2", "c", "3"));
+    }
+
+    @Test
     void aNodeWithoutSeedsDoesNotWait() {
         Grapevine lone = builder().build();
         completes(1, lone.start().then(map(lone).remove("a")));

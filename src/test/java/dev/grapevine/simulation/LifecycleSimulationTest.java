@@ -17,6 +17,11 @@ class LifecycleSimulationTest {
     }
 
     @Test
+    void aJoinerThatCompletesAfterItsTimeoutRepeatsItsEarlyRemovals() {
+        new LifecycleScenario(LifecycleScenario.Phase.SYNCING, 48).run();
+    }
+
+    @Test
     void aKillBetweenTheLeaveAndTheReleaseOfJobsIsNotTheirCrash() {
         new LifecycleScenario(LifecycleScenario.Phase.LEAVE_ANNOUNCED, 127).run();
     }

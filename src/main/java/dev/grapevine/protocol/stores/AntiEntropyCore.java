@@ -469,8 +469,13 @@ public final class AntiEntropyCore {
                 expects && !links.isEmpty() && !recovery.votes());
         boolean changed = readiness.evaluate(
                 cluster, now, (peer, name) -> stores.open(name, now).sync().requestDigest(peer, out));
-        if (readiness.hasData() && !recovery.isReady()) {
+        if (changed && readiness.hasData()) {
             earlyRemovals.repeat(now, out);
+            if (readiness.incompleteMillis(now) == 0) { // otherwise the values may still arrive
+                earlyRemovals.clear();
+            }
+        }
+        if (readiness.hasData() && !recovery.isReady()) {
             recovery.ready();
         }
         if (changed) {
@@ -532,7 +537,13 @@ public final class AntiEntropyCore {
     /** Handles the end of this member's writes, ahead of the last handover. */
     public void stopWriting(Time now, Effects out) {
         flushWrites();
+        earlyRemovals.repeat(now, out);
         horizons.stop(now, out);
+    }
+
+    /** Returns whether acknowledged removals are waiting for the initial sync to bring their values. */
+    public boolean owesRemovals() {
+        return isInInitialSync() && !earlyRemovals.isEmpty();
     }
 
     /** Copies the applied operations of each store, as the fixed target of a handover. */

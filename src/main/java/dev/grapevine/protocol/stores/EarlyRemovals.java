@@ -42,6 +42,14 @@ final class EarlyRemovals {
         }
     }
 
+    void clear() {
+        removedAt.clear();
+    }
+
+    boolean isEmpty() {
+        return removedAt.isEmpty();
+    }
+
     void repeat(Time now, Effects out) {
         Map<String, List<Input.Write>> due = new LinkedHashMap<>();
         removedAt.forEach((slot, millis) -> {
@@ -51,7 +59,6 @@ final class EarlyRemovals {
                     .forEach(write -> due.computeIfAbsent(write.store(), store -> new ArrayList<>())
                             .add(write));
         });
-        removedAt.clear();
         due.forEach((store, removals) -> writer.write(store, removals, now, out));
     }
 
