@@ -122,14 +122,15 @@ class LargeMessagesSimulationTest {
     }
 
     @Test
-    void whoStopsDoesNotWaitForPeersThatStandStill() {
+    void aStopWaitsForFrozenPeersOnlyUntilTheHandOverTimeout() {
         begin();
         for (int i = 1; i < MEMBERS; i++) {
             cluster.stall(i, Duration.ofSeconds(60));
         }
         publishedJustBeforeTheStop(1_000_000);
 
-        assertThat(stopsWithin(Duration.ofSeconds(7))).isTrue();
+        assertThat(stopsWithin(Duration.ofSeconds(10))).isFalse();
+        assertThat(stopsWithin(Duration.ofSeconds(4))).isTrue();
     }
 
     @Test
