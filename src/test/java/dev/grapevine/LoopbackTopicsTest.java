@@ -108,7 +108,11 @@ class LoopbackTopicsTest extends LoopbackNodes {
             }
         }));
         slow.start().block(PATIENCE);
-        Grapevine leaver = node(address(slow));
+        // Without a wait for the receipt, the messages depend on how the link is closed.
+        Grapevine leaver = keep(Grapevine.builder("test")
+                .bind("127.0.0.1:0")
+                .seeds(address(slow))
+                .settings(all -> all.withAntiEntropy(maps -> maps.withHandOverTimeout(Duration.ZERO))));
         leaver.start().block(PATIENCE);
         awaitSizes(nodes, 2);
         // All can be on their way while it reads nothing: half of the frames, and of the bytes, that may be.

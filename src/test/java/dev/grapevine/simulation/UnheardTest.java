@@ -116,7 +116,7 @@ class UnheardTest {
     void whoStoodStillWhileAPublisherSaidMuchAndStoppedIsToldWhatItMisses() {
         SimulatedCluster cluster = start(3, NodeSettings.DEFAULT, 3);
         List<String> given = listen(cluster, Order.PUBLISHER);
-        cluster.stall(0, Duration.ofSeconds(7));
+        cluster.stall(0, Duration.ofSeconds(30)); // outlasts the wait of a stopping publisher
         for (int i = 1; i <= 1000; i++) {
             topic(cluster.node(1), Order.PUBLISHER).publish("x".repeat(1000)).subscribe();
         }
