@@ -315,6 +315,9 @@ public final class NodeCore {
         } else if (frame instanceof EpidemicFrame rumor) {
             rumors.receive(peer, rumor, now, out);
         } else if (frame instanceof OverlayFrame link) {
+            if (link instanceof OverlayFrame.Release && overlay.isReleased(peer)) {
+                calls.linkDown(peer); // both sides have released the link, which closes within a second
+            }
             overlay.receive(peer, link, now, out);
         }
     }

@@ -243,10 +243,7 @@ public final class OverlayCore {
     public void receive(Origin peer, OverlayFrame frame, Time now, Effects out) {
         OpenLink link = links.get(peer);
         if (link == null || link.released) {
-            if (link != null && frame instanceof OverlayFrame.Release) {
-                out.add(new Effect.Close(peer)); // or each side would wait for the other, and start calls on the link
-            }
-            return; // any other frame that crossed the release is obsolete
+            return; // a frame that crossed the release is obsolete
         }
         if (frame instanceof OverlayFrame.Release) {
             released(link, now.nanos(), out);
