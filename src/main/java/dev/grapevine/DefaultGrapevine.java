@@ -3,6 +3,7 @@ package dev.grapevine;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.lease.Leases;
+import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.NodeHealth;
@@ -234,6 +235,11 @@ final class DefaultGrapevine implements Grapevine {
     @Override
     public Quorum currentQuorum() {
         return views.quorum().current();
+    }
+
+    @Override
+    public List<LinkStatus> links() {
+        return views.links();
     }
 
     @Override

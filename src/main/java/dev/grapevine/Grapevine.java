@@ -2,6 +2,7 @@ package dev.grapevine;
 
 import dev.grapevine.codec.Codec;
 import dev.grapevine.lease.Leases;
+import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.NodeHealth;
@@ -283,6 +284,11 @@ public interface Grapevine extends AutoCloseable {
 
     /** {@return the current health of this node, which is the latest element of {@link #health()}} */
     NodeHealth currentHealth();
+
+    /** {@return the state, round trip and backlog of the link to each peer, at most about a second old} */
+    default List<LinkStatus> links() {
+        return List.of();
+    }
 
     /**
      * Streams the adaptive rates of gossip and topic repair, with the reasons for them. {@link Tuning#explanation()}

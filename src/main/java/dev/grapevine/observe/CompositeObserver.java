@@ -1,5 +1,6 @@
 package dev.grapevine.observe;
 
+import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
@@ -101,6 +102,11 @@ final class CompositeObserver implements GrapevineObserver {
     @Override
     public void linksChanged(int links) {
         each(observer -> observer.linksChanged(links));
+    }
+
+    @Override
+    public void linksSampled(List<LinkStatus> links) {
+        each(observer -> observer.linksSampled(links));
     }
 
     @Override

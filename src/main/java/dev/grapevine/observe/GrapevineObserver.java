@@ -1,5 +1,6 @@
 package dev.grapevine.observe;
 
+import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
@@ -108,6 +109,13 @@ public interface GrapevineObserver {
      * @param links the number of open links
      */
     default void linksChanged(int links) {}
+
+    /**
+     * Reports the links to all peers, about once per second.
+     *
+     * @param links their current status
+     */
+    default void linksSampled(List<LinkStatus> links) {}
 
     /**
      * Called within a second of a change in the TLS status. It is never called if TLS is disabled.

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.node;
 
+import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Filling;
@@ -50,6 +51,7 @@ public final class NodeViews {
     private volatile InitialSync initialSync =
             InitialSync.from(Filling.SEEKING, List.of(ReadinessCondition.STARTED.label()));
     private volatile @Nullable TlsStatus tls;
+    private volatile List<LinkStatus> links = List.of();
 
     /** The subscriptions that have received elements since the last {@link #wake()}. */
     private final List<DrainSubscription<?>> pending = new ArrayList<>();
@@ -138,6 +140,14 @@ public final class NodeViews {
         return health.get();
     }
 
+    void linksSampled(List<LinkStatus> sample) {
+        links = sample;
+    }
+
+    public List<LinkStatus> links() {
+        return links;
+    }
+
     void tuned(Tuning changed) {
         tuning.set(changed);
     }
@@ -192,6 +202,7 @@ public final class NodeViews {
     /** Completes all streams and ends the calls that wait for confirmations. */
     void complete() {
         left.tryEmitEmpty();
+        links = List.of();
         confirmations.close();
         joinState.complete();
         health.complete();
