@@ -1,5 +1,6 @@
 package dev.grapevine.simulation;
 
+import dev.grapevine.simulation.network.ConnectionEnd;
 import dev.grapevine.simulation.network.HostProcess;
 import dev.grapevine.simulation.network.NetworkConditions;
 import dev.grapevine.simulation.network.SimulatedHost;
@@ -31,6 +32,7 @@ public final class Faults {
     private final List<Partition> partitions = new ArrayList<>();
     private final Map<Integer, FaultLog.Cause> stalls = new TreeMap<>();
     private final Map<Integer, FaultLog.Cause> crashes = new TreeMap<>();
+    private final Map<Integer, FaultLog.Cause> lossyLinks = new TreeMap<>();
     private FaultLog.@Nullable Cause loss;
 
     Faults(SimulatedNetwork network, FaultLog log, NodeControl nodes) {
@@ -64,6 +66,126 @@ public final class Faults {
         network.conditions().bandwidth(bytesPerSecond);
         note("bandwidth " + bytesPerSecond);
         return this;
+    }
+
+    /**
+     * Limits the bandwidth of one member's link in each direction, until {@link #healLink}. Its connections share it.
+     *
+     * @param node the member
+     * @param bytesPerSecond at least 1
+     * @return this
+     */
+    public Faults thinLink(int node, long bytesPerSecond) {
+        host(node).link().bandwidth(bytesPerSecond);
+        note("bandwidth of node " + node + " " + bytesPerSecond);
+        return this;
+    }
+
+    /**
+     * Adds latency to all traffic from and to one member, until {@link #healLink}.
+     *
+     * @param node the member
+     * @param oneWay the delay in each direction, at most a minute
+     * @return this
+     */
+    public Faults distantLink(int node, Duration oneWay) {
+        host(node).link().delay(oneWay);
+        note("delay of node " + node + " " + oneWay);
+        return this;
+    }
+
+    /**
+     * Drops packets from and to one member, until {@link #healLink}.
+     *
+     * <p>As over TCP, no frame is lost. The connection waits for a retransmission, with exponential backoff.
+     *
+     * @param node the member
+     * @param probability the probability for each packet, from 0 to 1
+     * @return this
+     */
+    public Faults lossyLink(int node, double probability) {
+        host(node).link().packetLoss(probability);
+        if (probability > 0) {
+            beginPacketLoss(node);
+        }
+        note("packet loss of node " + node + " " + probability);
+        return this;
+    }
+
+    /**
+     * Drops full-sized packets from and to one member, until {@link #healLink}.
+     *
+     * <p>Connections open and carry small frames, but stall once they have 1,460 bytes to send.
+     *
+     * @param node the member
+     * @return this
+     */
+    public Faults mtuBlackHole(int node) {
+        host(node).link().dropFullPackets();
+        beginPacketLoss(node);
+        note("MTU black hole at node " + node);
+        return this;
+    }
+
+    private void beginPacketLoss(int node) {
+        lossyLinks.computeIfAbsent(
+                node, unused -> log.beginBetween(now(), Set.of(node), othersThan(node), MIN_FAULT_DURATION));
+    }
+
+    /**
+     * Ends a member's {@link #thinLink}, {@link #distantLink}, {@link #lossyLink} and {@link #mtuBlackHole}.
+     *
+     * @param node the member
+     * @return this
+     */
+    public Faults healLink(int node) {
+        restoreLink(host(node));
+        note("heal the link of node " + node);
+        return this;
+    }
+
+    private void restoreLink(SimulatedHost host) {
+        host.link().heal();
+        FaultLog.Cause cause = lossyLinks.remove(host.index());
+        if (cause != null) {
+            cause.end(now());
+        }
+    }
+
+    /**
+     * Drops all further traffic on a member's open connections, as a firewall or NAT does that has lost its state.
+     *
+     * <p>Neither side is notified, even of a close, and {@link #heal()} does not restore them. New connections work, so
+     * this fault does not justify a removal.
+     *
+     * @param node the member
+     * @return this
+     */
+    public Faults forgetConnections(int node) {
+        host(node).ends().forEach(ConnectionEnd::forget);
+        note("forget the connections of node " + node);
+        network.pathsChanged();
+        return this;
+    }
+
+    /**
+     * {@linkplain #partition Partitions} a member from all current members except the given ones.
+     *
+     * @param node the member
+     * @param except the members that still reach both sides; empty for a complete outage
+     * @return a handle that heals the partition
+     */
+    public Partition isolate(int node, Set<Integer> except) {
+        Set<Integer> unreachable = othersThan(checked(node));
+        except.forEach(reachable -> unreachable.remove(checked(reachable)));
+        return partition(Set.of(node), unreachable);
+    }
+
+    private Set<Integer> othersThan(int node) {
+        Set<Integer> others = new TreeSet<>();
+        network.hosts().forEach(host -> others.add(host.index()));
+        others.remove(node);
+        return others;
     }
 
     /**
@@ -310,7 +432,7 @@ public final class Faults {
     }
 
     /**
-     * Ends all partitions, stalls, loss, duplication, reordering and disk faults, and lifts the bandwidth limit.
+     * Ends all partitions, stalls, loss, duplication, reordering, link and disk faults, and lifts the bandwidth limit.
      * Crashed members are not restarted, and files are not repaired.
      *
      * @return this
@@ -323,6 +445,7 @@ public final class Faults {
             loss.end(now());
             loss = null;
         }
+        network.hosts().forEach(this::restoreLink);
         nodes.healDisks();
         network.conditions().heal();
         network.pathsChanged();

@@ -102,6 +102,74 @@ class SimulatedNetworkTest {
     }
 
     @Test
+    void theConnectionsOfAMemberShareItsThinLinkUntilItHeals() {
+        List<String> first = received(connect(0, 1));
+        List<String> second = received(connect(0, 1));
+        faults.thinLink(0, 100L * frame(500).size());
+        accepted.forEach(link -> send(link, 1000));
+        scheduler.advanceBy(Duration.ofSeconds(10));
+        assertThat(first).hasSizeBetween(450, 550);
+        assertThat(second).hasSizeBetween(450, 550);
+
+        faults.healLink(0);
+        scheduler.advanceBy(Duration.ofSeconds(1));
+        assertThat(first).isEqualTo(second).isEqualTo(numbers(1000));
+    }
+
+    @Test
+    void aDistantMemberReceivesLater() {
+        List<String> received = received(connect(0, 1));
+        faults.distantLink(0, Duration.ofMillis(40));
+        send(accepted.get(0), 1);
+        scheduler.advanceBy(Duration.ofMillis(40));
+        assertThat(received).isEmpty();
+        scheduler.advanceBy(Duration.ofMillis(2));
+        assertThat(received).isEqualTo(numbers(1));
+    }
+
+    @Test
+    void packetLossDelaysFramesButLosesNone() {
+        List<String> received = received(connect(0, 1));
+        faults.lossyLink(0, 0.2);
+        send(accepted.get(0), 200);
+        scheduler.advanceBy(Duration.ofSeconds(1));
+        assertThat(received).hasSizeLessThan(200);
+        scheduler.advanceBy(Duration.ofSeconds(60));
+        assertThat(received).isEqualTo(numbers(200));
+    }
+
+    @Test
+    void anMtuBlackHoleSilencesAConnectionAtItsFirstLargeFrame() {
+        Link link = connect(0, 1);
+        List<String> received = received(link);
+        List<LinkLoss> closed = new ArrayList<>();
+        link.onClose().subscribe(closed::add);
+        faults.mtuBlackHole(0);
+        accepted.get(0)
+                .send(Lane.DATA, Flux.just(List.of(frame(0)), Collections.nCopies(1000, frame(1)), List.of(frame(2))))
+                .subscribe();
+        scheduler.advanceBy(Duration.ofSeconds(16));
+        assertThat(received).isEqualTo(numbers(1));
+        assertThat(closed).containsExactly(LinkLoss.SILENT);
+    }
+
+    @Test
+    void aForgottenConnectionCarriesNeitherFramesNorACloseButANewOneWorks() {
+        Link old = connect(0, 1);
+        List<String> onOld = received(old);
+        List<LinkLoss> closed = new ArrayList<>();
+        old.onClose().subscribe(closed::add);
+        faults.forgetConnections(1).heal();
+        List<String> onNew = received(connect(0, 1));
+        accepted.forEach(link -> send(link, 3));
+        accepted.get(0).close();
+        scheduler.advanceBy(Duration.ofSeconds(16));
+        assertThat(onOld).isEmpty();
+        assertThat(closed).containsExactly(LinkLoss.SILENT);
+        assertThat(onNew).isEqualTo(numbers(3));
+    }
+
+    @Test
     void aPublisherIsAskedForNoMoreThanThePeerConsumes() {
         Link link = connect(0, 1);
         Sinks.Many<List<Frame>> source = Sinks.many().unicast().onBackpressureBuffer();

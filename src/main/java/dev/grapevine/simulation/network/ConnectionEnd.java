@@ -50,6 +50,8 @@ public final class ConnectionEnd {
     private @Nullable ConnectionListener listener;
     private @Nullable Disposable silenceTimer;
     private @Nullable LinkLoss closeCause;
+    private @Nullable SendBuffer sendBuffer;
+    private boolean forgotten;
 
     ConnectionEnd(SimulatedNetwork network, SimulatedHost host, Hello remote, boolean dialled) {
         this.network = network;
@@ -136,6 +138,12 @@ public final class ConnectionEnd {
         end(LinkLoss.LOCAL);
     }
 
+    /** Discards all further segments in both directions, including a close. */
+    public void forget() {
+        forgotten = true;
+        peer().forgotten = true;
+    }
+
     /** Closes the connection as the operating system does when the process is killed. */
     void crashed() {
         if (closeCause == null) {
@@ -169,11 +177,22 @@ public final class ConnectionEnd {
         return peer;
     }
 
+    private SendBuffer sendBuffer() {
+        if (sendBuffer == null) {
+            sendBuffer = new SendBuffer(network, host, peer());
+        }
+        return sendBuffer;
+    }
+
     private void transmit(Segment segment) {
+        sendBuffer().write(segment.bytes(), () -> propagate(segment));
+    }
+
+    private void propagate(Segment segment) {
         ConnectionEnd target = peer();
         long now = network.nanos();
         busyUntil = Math.max(now, busyUntil) + network.conditions().onTheWire(segment.bytes());
-        long arrival = busyUntil + network.conditions().draw();
+        long arrival = busyUntil + network.latency(host, target.host);
         if (segment instanceof Batch && network.conditions().reorders()) {
             arrival += network.conditions().draw() * 4;
         } else {
@@ -183,7 +202,7 @@ public final class ConnectionEnd {
     }
 
     private void arrive(Segment segment) {
-        if (closeCause != null) {
+        if (closeCause != null || forgotten) {
             return;
         }
         if (!heldByPartition.isEmpty() || network.isBlocked(peer().host, host)) {
@@ -228,7 +247,10 @@ public final class ConnectionEnd {
         if (!blocked && !heldByPartition.isEmpty()) {
             network.post(thread, network.conditions().draw(), this::releaseHeld);
         }
-        boolean receivesKeepAlives = !blocked && !peer().process.isStalled();
+        boolean receivesKeepAlives = !blocked
+                && !forgotten
+                && !peer().process.isStalled()
+                && !peer().sendBuffer().isStuck();
         if (receivesKeepAlives && silenceTimer != null) {
             silenceTimer.dispose();
             silenceTimer = null;

@@ -8,6 +8,7 @@ import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.wire.Hello;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -101,12 +102,21 @@ public final class DialAttempt {
         if (network.isBlocked(from, to)) {
             return; // the attempt times out
         }
-        long travel = network.conditions().draw();
+        long travel = travel(to);
         if (to.acceptor() == null || network.isRejected(from, to)) {
-            answer(to, travel + network.conditions().draw(), () -> refusedByHost(to));
+            answer(to, travel + travel(to), () -> refusedByHost(to));
         } else {
             network.post(to.thread(), travel, () -> arrived(to, hello, extension));
         }
+    }
+
+    /** Draws the duration of one step. TCP repeats a lost handshake packet after a second. */
+    private long travel(SimulatedHost to) {
+        long nanos = network.latency(from, to);
+        while (nanos < network.limits().handshakeTimeout().toNanos() && network.drops(from, to, 0)) {
+            nanos += TimeUnit.SECONDS.toNanos(1);
+        }
+        return nanos;
     }
 
     /** Also used if the peer died while the hello was in flight, in which case its host answers. */
@@ -125,20 +135,20 @@ public final class DialAttempt {
     private void arrived(SimulatedHost to, Hello hello, Bytes extension) {
         Acceptor acceptor = to.acceptor();
         if (acceptor == null) {
-            answer(to, network.conditions().draw(), () -> refusedByHost(to));
+            answer(to, travel(to), () -> refusedByHost(to));
             return;
         }
         DialFailure refusal = judge(to, acceptor, hello, extension);
         if (refusal != null) {
             acceptor.rejected(COUNTED.getOrDefault(refusal, RejectReason.NOT_READY), "hello of " + hello.member());
-            answer(to, network.conditions().draw(), () -> fail(refusal, "refused by the peer"));
+            answer(to, travel(to), () -> fail(refusal, "refused by the peer"));
             return;
         }
         acceptor.admitted(extension);
         Hello reply = acceptor.hello();
         Bytes replyExtension = acceptor.extension(null);
         Scheduler toThread = to.thread();
-        answer(to, network.conditions().draw(), () -> replied(to, toThread, hello, reply, replyExtension));
+        answer(to, travel(to), () -> replied(to, toThread, hello, reply, replyExtension));
     }
 
     private @Nullable DialFailure judge(SimulatedHost to, Acceptor acceptor, Hello hello, Bytes extension) {
@@ -166,7 +176,7 @@ public final class DialAttempt {
         near.host().ends().add(near);
         if (to.thread() == toThread && to.acceptor() != null) {
             to.ends().add(far);
-            network.post(toThread, network.conditions().draw(), () -> handOver(to, far));
+            network.post(toThread, network.latency(from, to), () -> handOver(to, far));
         } else {
             far.crashed();
         }

@@ -11,7 +11,7 @@ public final class NetworkConditions {
 
     static final long UNLIMITED = Long.MAX_VALUE;
 
-    private static final Duration LONGEST = Duration.ofMinutes(1);
+    static final Duration LONGEST = Duration.ofMinutes(1);
 
     private final RandomGenerator random;
     private final Map<Long, Long> sent = new HashMap<>();
@@ -42,14 +42,22 @@ public final class NetworkConditions {
     }
 
     public void bandwidth(long value) {
+        bytesPerSecond = checkedBandwidth(value);
+    }
+
+    static long checkedBandwidth(long value) {
         if (value < 1) {
             throw new IllegalArgumentException("bandwidth must be at least 1 byte per second, but was " + value);
         }
-        bytesPerSecond = value;
+        return value;
     }
 
     /** Returns the time to transmit this many bytes, in nanoseconds. */
     long onTheWire(int bytes) {
+        return onTheWire(bytes, bytesPerSecond);
+    }
+
+    static long onTheWire(int bytes, long bytesPerSecond) {
         return bytesPerSecond == UNLIMITED ? 0 : (long) (bytes * 1e9 / bytesPerSecond);
     }
 
@@ -65,7 +73,7 @@ public final class NetworkConditions {
         reordering = checked(probability);
     }
 
-    private static double checked(double probability) {
+    static double checked(double probability) {
         if (!(probability >= 0 && probability <= 1)) {
             throw new IllegalArgumentException("probability must be between 0 and 1, but was " + probability);
         }
@@ -128,8 +136,12 @@ public final class NetworkConditions {
         return ((long) from << 32) | to;
     }
 
+    boolean happens(double probability) {
+        return probability > 0 && random.nextDouble() < probability;
+    }
+
     boolean loses() {
-        return loss > 0 && random.nextDouble() < loss;
+        return happens(loss);
     }
 
     boolean isLossy() {
@@ -137,11 +149,11 @@ public final class NetworkConditions {
     }
 
     boolean duplicates() {
-        return duplication > 0 && random.nextDouble() < duplication;
+        return happens(duplication);
     }
 
     boolean reorders() {
-        return reordering > 0 && random.nextDouble() < reordering;
+        return happens(reordering);
     }
 
     /** Draws the latency of one transmission, in nanoseconds. */

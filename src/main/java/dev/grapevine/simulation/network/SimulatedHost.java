@@ -12,6 +12,7 @@ public final class SimulatedHost {
     private final int index;
     private final Address address;
     private final List<ConnectionEnd> ends = new ArrayList<>();
+    private final AccessLink link = new AccessLink();
     private HostProcess process;
     private Scheduler thread;
     private @Nullable Acceptor acceptor;
@@ -39,6 +40,10 @@ public final class SimulatedHost {
 
     public Address address() {
         return address;
+    }
+
+    public AccessLink link() {
+        return link;
     }
 
     public HostProcess process() {

@@ -104,6 +104,15 @@ public final class SimulatedNetwork {
         return conditions.isRejected(from.index(), to.index());
     }
 
+    /** Draws the latency of one transmission, in nanoseconds. */
+    long latency(SimulatedHost from, SimulatedHost to) {
+        return conditions.draw() + from.link().delay() + to.link().delay();
+    }
+
+    boolean drops(SimulatedHost from, SimulatedHost to, int packetBytes) {
+        return from.link().drops(packetBytes, conditions) || to.link().drops(packetBytes, conditions);
+    }
+
     /** Schedules a task on a node's event loop, unless the event loop is disposed. */
     public Disposable post(Scheduler thread, long delay, Runnable task) {
         return thread.isDisposed() ? Disposables.disposed() : thread.schedule(task, delay, TimeUnit.NANOSECONDS);
