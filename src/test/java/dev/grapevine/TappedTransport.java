@@ -140,6 +140,11 @@ final class TappedTransport implements Transport {
         }
 
         @Override
+        public long busyNanos() {
+            return link.busyNanos();
+        }
+
+        @Override
         public boolean dialled() {
             return link.dialled();
         }

@@ -3,6 +3,8 @@ package dev.grapevine.protocol;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
+import dev.grapevine.membership.LinkState;
+import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
@@ -20,6 +22,7 @@ import dev.grapevine.protocol.frame.OverlayFrame;
 import dev.grapevine.protocol.frame.Relayed;
 import dev.grapevine.protocol.frame.StoreList;
 import dev.grapevine.protocol.health.HealthCore;
+import dev.grapevine.protocol.health.LinkMonitor;
 import dev.grapevine.protocol.membership.SwimCore;
 import dev.grapevine.protocol.overlay.DeploymentGuard;
 import dev.grapevine.protocol.overlay.OverlayCore;
@@ -46,6 +49,7 @@ import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -70,6 +74,7 @@ public final class NodeCore {
     private final AntiEntropyCore stores;
     private final CallCore calls;
     private final ResponderIndex responders;
+    private final LinkMonitor links;
     private final RelayRouter relays;
     private final StoreRumors rumors;
     private final LeaveCoordinator departure;
@@ -120,7 +125,7 @@ public final class NodeCore {
                 () -> latest.nanos() - now.nanos());
         this.tailLoss = new TailLossDetector(topics, joins, out, capabilities);
         this.receipts = new FinalReceipts(tailLoss, out);
-        this.relays = new RelayRouter(self, linked, topics, capabilities);
+        this.links = new LinkMonitor(settings.membership().probeTimeout(), tickNanos, now.nanos(), this::linkChanged);
         this.stores = new AntiEntropyCore(self.origin(), lifecycle, settings.antiEntropy(), random, now, capabilities);
         overlay.deployment().setStartingCheck(stores::lacksReadyPeer);
         topics.setJoiningCheck(this::mayLackMembers);
@@ -130,6 +135,7 @@ public final class NodeCore {
                 lifecycle, stores, new DepartureView(), settings.antiEntropy().handOverTimeout());
         this.calls = new CallCore(
                 self, settings.dissemination().maxPayloadBytes(), new CallsClusterView(), random, this::reachOrEmit);
+        this.relays = new RelayRouter(self, linked, links, topics, calls, capabilities);
         this.responders = new ResponderIndex(self.origin(), stores, calls);
         this.tuner = new GossipTuner(settings, swim, rumors, topics, now);
     }
@@ -144,6 +150,7 @@ public final class NodeCore {
         step.begin(now);
         latest = now;
         swim.watchNeighbours(overlay.isPartial());
+        links.begin(now.nanos());
         calls.begin(now);
         if (input instanceof Input.Calls batch) {
             calls.apply(batch.commands());
@@ -185,6 +192,10 @@ public final class NodeCore {
         } else if (input instanceof Input.DialFailed failed) {
             overlay.dialFailed(failed, now, out);
             swim.dialFailed(failed.address(), failed.cause(), now, fromSwim(now));
+        } else if (input instanceof Input.Redialled redialled) {
+            links.check(redialled.peer());
+        } else if (input instanceof Input.LinksLoaded loaded) {
+            links.sample(loaded, peer -> false);
         } else if (input instanceof Input.Seeds seeds) {
             overlay.seeds(seeds, now, out);
         } else {
@@ -277,6 +288,7 @@ public final class NodeCore {
         if (!linked.contains(peer) || monitor.isBanned(peer.id(), now)) {
             return; // in flight when the link was replaced or closed; every protocol repairs the loss
         }
+        links.received(peer, received.frames());
         for (Frame frame : received.frames()) {
             monitor.begins(peer, frame, now);
             receive(peer, frame, now);
@@ -323,7 +335,23 @@ public final class NodeCore {
     }
 
     private Effect route(Effect effect) {
-        return relays.route(effect);
+        if (effect instanceof Effect.Send send) {
+            Effect.Send routed = relays.route(send);
+            links.sent(routed);
+            return routed;
+        }
+        return effect;
+    }
+
+    private void linkChanged(Effect.LinkChanged change) {
+        step.emit(change);
+        overlay.setStalled(change.peer(), change.isStalled(), latest, out);
+        relays.linkChanged(change, latest, out);
+    }
+
+    /** Returns the status of the link to each peer, given the bytes in its outboxes. */
+    public List<LinkStatus> links(ToLongFunction<Origin> backlog) {
+        return links.statuses(backlog);
     }
 
     private void update(Input.Update update, Time now) {
@@ -357,7 +385,9 @@ public final class NodeCore {
 
     private long untilDue(Time now) {
         long due = Math.min(
-                Math.min(swim.untilTick(now), overlay.untilTick(now)),
+                Math.min(
+                        Math.min(swim.untilTick(now), overlay.untilTick(now)),
+                        Math.min(links.untilTick(), relays.untilTick(now))),
                 Math.min(
                         Math.min(topics.untilTick(now), stores.untilTick(now)),
                         rumors.untilTick(overlay.isPartial(), now)));
@@ -387,6 +417,10 @@ public final class NodeCore {
     private void tick(Time now) {
         lastTick = now.nanos();
         swim.tick(now, fromSwim(now));
+        links.tick(peer -> swim.ping(peer, out));
+        if (overlay.isPartial()) {
+            links.removeUnlinked();
+        }
         overlay.tick(now, out);
         topics.reachPublishers(swim.present(), now, this::reachOrEmit);
         topics.tick(now, out);
@@ -467,6 +501,7 @@ public final class NodeCore {
         relays.linkUp(up.peer());
         monitor.linkUp(peer, now);
         overlay.linkUp(up.peer(), up.dialled(), now, out);
+        links.linkUp(up.peer(), swim.status(peer) == MemberStatus.DEAD);
         swim.linkUp(up.peer(), up.dialled() != null, now, fromSwim(now));
         if (swim.status(peer) == MemberStatus.LEFT) {
             overlay.departing(peer, out);
@@ -500,6 +535,11 @@ public final class NodeCore {
         calls.linkDown(peer);
         overlay.linkDown(peer, cause, now, out);
         notifyNeighbours(now);
+        if (member == null || overlay.isPartial()) {
+            links.remove(peer);
+        } else {
+            links.linkDown(member);
+        }
         swim.linkDown(peer, cause, now, fromSwim(now));
         if (!swim.present().containsKey(peer)) {
             topics.memberGone(peer, now, out);
@@ -572,6 +612,7 @@ public final class NodeCore {
         boolean over = !changed.status().isPresent() && !linked.contains(origin);
         if (over) {
             relays.memberGone(origin, now, out);
+            links.remove(origin);
             topics.memberGone(origin, now, out); // its last messages precede its removal
             calls.memberGone(origin);
         } else if (changed.status().isPresent()) {
@@ -741,6 +782,11 @@ public final class NodeCore {
         @Override
         public boolean isInInitialSync() {
             return stores.isInInitialSync();
+        }
+
+        @Override
+        public LinkState linkState(Origin peer) {
+            return links.state(peer);
         }
 
         @Override

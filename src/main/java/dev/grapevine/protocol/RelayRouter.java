@@ -1,10 +1,15 @@
 package dev.grapevine.protocol;
 
+import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.calls.CallCore;
+import dev.grapevine.protocol.frame.CallSegment;
 import dev.grapevine.protocol.frame.DisseminationFrame;
+import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.Relayed;
+import dev.grapevine.protocol.health.LinkMonitor;
 import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
@@ -20,17 +25,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes topic traffic to present members that this node cannot link to, for example because of a firewall or NAT. In a
- * full mesh every publisher sends directly to every member, so two such members would never receive each other's
- * messages. A route goes through a peer that is linked to both, and counts as a link for topics only. Candidate relays
- * are tried in turn.
+ * Routes messages and calls to present members whose link is missing or stalled, for example because of a firewall or
+ * NAT. In a full mesh every publisher sends directly to every member, so two such members would never receive each
+ * other's messages. A route goes through a peer that is linked to both. Candidate relays are tried in turn.
  *
  * <p>In partial-view mode messages are forwarded anyway, so no routes are used.
  */
 final class RelayRouter {
 
-    /** The time to wait for a direct link before trying a relay. */
+    /** The time to wait for the first link to a member before trying a relay. */
     private static final long LINK_GRACE_NANOS = 3_000_000_000L;
+
+    /** The time to wait for a new connection after a stall, and for each of the first relays to answer. */
+    private static final long FAILOVER_NANOS = 250_000_000L;
+
+    private static final Frame HEARTBEAT = new DisseminationFrame.StreamDigest(List.of());
 
     /** The interval at which each end of a route sends a heartbeat. */
     private static final long HEARTBEAT_NANOS = 1_000_000_000L;
@@ -47,7 +56,9 @@ final class RelayRouter {
     private final Origin self;
     private final String zone;
     private final Set<Origin> linked;
+    private final LinkMonitor links;
     private final DisseminationCore topics;
+    private final CallCore calls;
     private final PeerCapabilities capabilities;
 
     /** The zones of the linked peers that have one. */
@@ -62,11 +73,19 @@ final class RelayRouter {
      * @param linked a live view of the linked peers
      * @param topics is notified of opened and closed routes as if they were links
      */
-    RelayRouter(Member self, Set<Origin> linked, DisseminationCore topics, PeerCapabilities capabilities) {
+    RelayRouter(
+            Member self,
+            Set<Origin> linked,
+            LinkMonitor links,
+            DisseminationCore topics,
+            CallCore calls,
+            PeerCapabilities capabilities) {
         this.self = self.origin();
         this.zone = self.zone();
         this.linked = linked;
+        this.links = links;
         this.topics = topics;
+        this.calls = calls;
         this.capabilities = capabilities;
     }
 
@@ -87,27 +106,67 @@ final class RelayRouter {
         }
     }
 
-    /** Closes the routes that went through a lost link. */
+    /** Closes the route to a peer whose link is lost, because the other cores forget the peer, and those through it. */
     void linkDown(Origin peer, Time now, Effects out) {
-
         zones.remove(peer);
-        for (Map.Entry<Origin, Route> each : routes.entrySet()) {
-            if (peer.equals(each.getValue().via)) {
-                close(each.getKey(), each.getValue(), now, out);
+        routes.forEach((member, route) -> {
+            if (peer.equals(route.via) || peer.equals(member)) {
+                close(member, route, now, out);
+            }
+        });
+    }
+
+    /** Seeks a route when a link stalls, and returns to the link when it answers again. */
+    void linkChanged(Effect.LinkChanged change, Time now, Effects out) {
+        Origin peer = change.peer();
+        if (!change.isStalled()) {
+            Route route = routes.remove(peer);
+            if (route != null && route.opened != null) {
+                links.setRelayed(route.opened, false);
+                resume(route.opened, true, now, out);
+            }
+        } else if (capabilities.supports(peer, Capability.FAILOVER)) {
+            // A member whose connection was closed is most often dead, and is removed within the longer time.
+            long grace = linked.contains(peer) ? FAILOVER_NANOS : HEARTBEAT_NANOS;
+            routes.putIfAbsent(peer, new Route(now.nanos() + grace));
+        }
+    }
+
+    /** Repeats what may have been lost on the previous path to a member. */
+    private void resume(Member member, boolean carriesCalls, Time now, Effects out) {
+        topics.linkUp(member.origin(), now, out);
+        if (carriesCalls) {
+            calls.linkUp(member, true);
+        }
+    }
+
+    private boolean isDirect(Origin peer) {
+        LinkState state = links.state(peer);
+        return state == LinkState.HEALTHY || state == LinkState.LAGGING;
+    }
+
+    /** Returns the nanoseconds until the next heartbeat. */
+    long untilTick(Time now) {
+        long wait = Long.MAX_VALUE;
+        if (!routes.isEmpty()) {
+            for (Route route : routes.values()) {
+                wait = Math.min(wait, route.nextHeartbeat - now.nanos());
             }
         }
+        return wait;
     }
 
     /** Removes the route to a member that left the view. */
     void memberGone(Origin member, Time now, Effects out) {
-        Route route = routes.remove(member);
+        Route route = routes.get(member);
         if (route != null) {
             close(member, route, now, out);
+            routes.remove(member);
         }
     }
 
     /**
-     * Maintains a route to every present member without a link.
+     * Maintains a route to every present member without a working link.
      *
      * @param present the members to reach; empty in partial-view mode
      * @return the members that are currently reached through a relay
@@ -120,11 +179,14 @@ final class RelayRouter {
                 .filter(member -> !present.containsKey(member))
                 .toList();
         gone.forEach(member -> memberGone(member, now, out));
-        for (Origin member : present.keySet()) {
-            if (!member.equals(self) && !linked.contains(member)) {
-                heartbeat(member, routes.computeIfAbsent(member, unlinked -> new Route(now.nanos())), now, out);
+        for (Member member : present.values()) {
+            Origin origin = member.origin();
+            if (!origin.equals(self) && !linked.contains(origin) && !routes.containsKey(origin)) {
+                routes.put(origin, new Route(now.nanos() + LINK_GRACE_NANOS));
+                links.linkDown(member);
             }
         }
+        routes.forEach((member, route) -> heartbeat(member, route, now, out));
         return present.values().stream()
                 .filter(member -> isOpen(member.origin()))
                 .toList();
@@ -132,29 +194,30 @@ final class RelayRouter {
 
     private boolean isOpen(Origin member) {
         Route route = routes.get(member);
-        return route != null && route.isOpen;
+        return route != null && route.opened != null;
     }
 
     private void heartbeat(Origin member, Route route, Time now, Effects out) {
-        if (route.isOpen && now.nanos() - route.heardAt >= ROUTE_TIMEOUT_NANOS) {
+        if (now.nanos() - route.heardAt >= ROUTE_TIMEOUT_NANOS || (route.via != null && !isDirect(route.via))) {
             close(member, route, now, out);
         }
         if (now.nanos() - route.nextHeartbeat < 0) {
             return;
         }
-        if (!route.isOpen) {
+        long interval = HEARTBEAT_NANOS;
+        if (route.opened == null) {
             route.via = next(member, route);
+            interval = Math.max(FAILOVER_NANOS, route.tries / QUICK_TRIES * HEARTBEAT_NANOS);
         }
         if (route.via != null) {
-            out.add(relayed(route.via, member, Lane.CONTROL, new DisseminationFrame.StreamDigest(List.of())));
+            out.add(relayed(route.via, member, Lane.CONTROL, HEARTBEAT));
         }
-        long slower = route.isOpen ? 1 : Math.max(1, route.tries / QUICK_TRIES);
-        route.nextHeartbeat = now.nanos() + Math.min(MAX_RETRY_NANOS, slower * HEARTBEAT_NANOS);
+        route.nextHeartbeat = now.nanos() + Math.min(MAX_RETRY_NANOS, interval);
     }
 
     private @Nullable Origin next(Origin member, Route route) {
         List<Origin> all = linked.stream()
-                .filter(peer -> capabilities.supports(peer, Capability.RELAY))
+                .filter(peer -> isDirect(peer) && capabilities.supports(peer, Capability.RELAY))
                 .toList();
         if (all.isEmpty()) {
             return null;
@@ -166,42 +229,73 @@ final class RelayRouter {
     }
 
     private void close(Origin member, Route route, Time now, Effects out) {
-        if (route.isOpen) {
-            route.isOpen = false;
+        Member opened = route.opened;
+        if (opened != null) {
+            route.opened = null;
             route.tries = 0;
             route.nextHeartbeat = now.nanos();
-            topics.linkDown(member, now, out);
-            capabilities.remove(member);
+            links.setRelayed(opened, false);
+            if (!linked.contains(member)) {
+                topics.linkDown(member, now, out);
+                if (route.carriesCalls) {
+                    calls.linkDown(member);
+                }
+                capabilities.remove(member);
+            }
         }
     }
 
     /** Forwards a frame as the relay, or processes one that was relayed to this node. */
     void receive(Origin from, Relayed relayed, Map<Origin, Member> present, Time now, Effects out) {
         Origin sender = relayed.sender();
+        Member member = present.get(sender);
         if (from.equals(sender)) {
             forward(relayed, out);
             if (relayed.to().contains(self)) {
-                topics.receive(sender, relayed.frame(), now, out);
+                deliver(relayed, now, out);
             }
-        } else if (linked.contains(sender) && isCrossZoneRelay(sender, from)) {
-            topics.receive(sender, relayed.frame(), now, out);
-        } else if (!present.containsKey(sender) || linked.contains(sender)) {
+        } else if (member != null && !sender.equals(self) && !isDirect(sender)) {
+            Route route = routes.computeIfAbsent(sender, unlinked -> new Route(now.nanos()));
+            route.heardAt = now.nanos();
+            if (route.opened == null) {
+                open(member, route, from, relayed.version(), now, out);
+            }
+            if (route.carriesCalls || !(relayed.frame() instanceof CallSegment)) {
+                deliver(relayed, now, out);
+            }
+        } else if (relayed.frame().equals(HEARTBEAT)) {
+            links.check(sender); // it has found the link stalled
+        } else if (linked.contains(sender)
+                && (isCrossZoneRelay(sender, from) || links.state(sender) != LinkState.HEALTHY)) {
+            deliver(relayed, now, out);
+        } else {
             out.add(new Effect.Rejected(
                     RejectReason.FORGED_ORIGIN,
                     from,
                     "relayed frame from an unknown or directly linked sender: " + sender));
-        } else {
-            Route route = routes.computeIfAbsent(sender, unlinked -> new Route(now.nanos()));
-            route.heardAt = now.nanos();
-            if (!route.isOpen) {
-                route.isOpen = true;
-                route.via = from;
-                capabilities.negotiate(sender, relayed.version());
-                route.nextHeartbeat = now.nanos();
-                heartbeat(sender, route, now, out);
-                topics.linkUp(sender, now, out);
-            }
-            topics.receive(sender, relayed.frame(), now, out);
+        }
+    }
+
+    private void open(Member member, Route route, Origin via, int version, Time now, Effects out) {
+        Origin origin = member.origin();
+        if (!linked.contains(origin)) {
+            capabilities.negotiate(origin, version);
+        }
+        route.opened = member;
+        route.via = via;
+        route.carriesCalls =
+                capabilities.supports(origin, Capability.FAILOVER) && capabilities.supports(via, Capability.FAILOVER);
+        route.nextHeartbeat = now.nanos() + HEARTBEAT_NANOS;
+        out.add(relayed(via, origin, Lane.CONTROL, HEARTBEAT));
+        links.setRelayed(member, true);
+        resume(member, route.carriesCalls, now, out);
+    }
+
+    private void deliver(Relayed relayed, Time now, Effects out) {
+        if (relayed.frame() instanceof CallSegment segment) {
+            calls.receive(relayed.sender(), segment);
+        } else if (relayed.frame() instanceof DisseminationFrame frame) {
+            topics.receive(relayed.sender(), frame, now, out);
         }
     }
 
@@ -219,20 +313,19 @@ final class RelayRouter {
         }
     }
 
-    /** Redirects a topic frame through the recipient's route, if it has one. */
-    Effect route(Effect effect) {
-        if (!routes.isEmpty()
-                && effect instanceof Effect.Send send
-                && send.frame() instanceof DisseminationFrame frame) {
-            Route route = routes.get(send.to());
-            if (route != null && route.isOpen && route.via != null) {
-                return relayed(route.via, send.to(), send.lane(), frame);
-            }
+    /** Redirects a topic frame or call segment through the recipient's route, if it has one. */
+    Effect.Send route(Effect.Send send) {
+        Route route = routes.isEmpty() ? null : routes.get(send.to());
+        Frame frame = send.frame();
+        if (route == null || route.opened == null || route.via == null) {
+            return send;
         }
-        return effect;
+        return frame instanceof DisseminationFrame || (route.carriesCalls && frame instanceof CallSegment)
+                ? relayed(route.via, send.to(), send.lane(), frame)
+                : send;
     }
 
-    private Effect relayed(Origin via, Origin to, Lane lane, DisseminationFrame frame) {
+    private Effect.Send relayed(Origin via, Origin to, Lane lane, Frame frame) {
         return new Effect.Send(via, lane, new Relayed(self, List.of(to), lane, frame, capabilities.commonVersion(via)));
     }
 
@@ -240,13 +333,17 @@ final class RelayRouter {
     private static final class Route {
 
         private @Nullable Origin via;
-        private boolean isOpen;
+
+        /** The member at the other end, while it answers. */
+        private @Nullable Member opened;
+
+        private boolean carriesCalls;
         private int tries;
         private long heardAt;
         private long nextHeartbeat;
 
-        Route(long now) {
-            nextHeartbeat = now + LINK_GRACE_NANOS;
+        Route(long firstHeartbeat) {
+            nextHeartbeat = firstHeartbeat;
         }
     }
 }

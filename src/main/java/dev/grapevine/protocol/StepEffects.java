@@ -49,9 +49,9 @@ final class StepEffects {
         return effects;
     }
 
-    /** Adds an effect that no other core needs to observe. */
+    /** Routes and records an effect that is not scored. */
     void emit(Effect effect) {
-        effects.add(effect);
+        effects.add(route.apply(effect));
     }
 
     /** Returns the next neighbour change, or null if there is none. */

@@ -27,6 +27,8 @@ final class CoreLink implements ConnectionListener {
     private final LaneScheduler scheduler;
     private final Map<Lane, Deque<Frame>> outboxes = new EnumMap<>(Lane.class);
 
+    boolean isStalled;
+
     CoreLink(CoreNode node, ConnectionEnd end) {
         this.node = node;
         this.end = end;

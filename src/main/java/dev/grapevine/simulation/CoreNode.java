@@ -134,6 +134,11 @@ final class CoreNode extends SimulatedMember implements Acceptor {
             if (link != null) {
                 link.end().close();
             }
+        } else if (effect instanceof Effect.LinkChanged changed) {
+            CoreLink link = links.get(changed.peer());
+            if (link != null) {
+                link.isStalled = changed.isStalled();
+            }
         } else if (effect instanceof Effect.Unfinished) {
             host().thread().schedule(() -> step(new Input.Proceed()));
         } else {
@@ -164,7 +169,9 @@ final class CoreNode extends SimulatedMember implements Acceptor {
 
     private boolean wants(Origin peer, boolean dialled) {
         CoreLink existing = links.get(peer);
-        return existing == null || LinkChoice.replaces(existing.end().dialled(), dialled, id(), peer.id());
+        return existing == null
+                || (dialled && existing.isStalled)
+                || LinkChoice.replaces(existing.end().dialled(), dialled, id(), peer.id());
     }
 
     void received(CoreLink link, List<Frame> frames) {
@@ -191,7 +198,13 @@ final class CoreNode extends SimulatedMember implements Acceptor {
         if (refusal != null) {
             return refusal;
         }
-        return wants(remote.member().origin(), dialled) ? null : DialFailure.DUPLICATE;
+        if (wants(remote.member().origin(), dialled)) {
+            return null;
+        }
+        if (!dialled) {
+            step(new Input.Redialled(remote.member().origin()));
+        }
+        return DialFailure.DUPLICATE;
     }
 
     @Override

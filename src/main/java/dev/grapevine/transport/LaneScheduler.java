@@ -50,6 +50,8 @@ public final class LaneScheduler {
     private long inFlight;
     private boolean everFull;
     private long lastFull;
+    private long busyNanos;
+    private long countedAt;
 
     /**
      * Creates the scheduler for a new link, with no lane open yet.
@@ -141,6 +143,7 @@ public final class LaneScheduler {
      * @param now the current time in nanoseconds
      */
     public void sent(Lane lane, int bytes, long now) {
+        busyNanos(now);
         account(lane).sent(bytes, now);
         inFlight += bytes;
     }
@@ -153,6 +156,7 @@ public final class LaneScheduler {
      * @param now the current time in nanoseconds
      */
     public void taken(Lane lane, long frames, long now) {
+        busyNanos(now);
         Account account = account(lane);
         account.granted(frames);
         for (long left = frames; left > 0 && !account.sent.isEmpty(); left--) {
@@ -161,6 +165,23 @@ public final class LaneScheduler {
             inFlight -= oldest.bytes;
             limit.taken(oldest.bytes, now - oldest.time, everFull && lastFull - oldest.time >= 0, now);
         }
+    }
+
+    /**
+     * Returns the total time for which the peer has owed an acknowledgement.
+     *
+     * @param now the current time in nanoseconds
+     * @return the time in nanoseconds
+     */
+    public long busyNanos(long now) {
+        for (Account account : accounts.values()) {
+            if (account.inFlight >= GRANT_BYTES) {
+                busyNanos += now - countedAt;
+                break;
+            }
+        }
+        countedAt = now;
+        return busyNanos;
     }
 
     /** Returns the number of bytes in flight. */

@@ -54,6 +54,16 @@ public interface Link {
     Mono<Void> send(Lane lane, Flux<List<Frame>> batches);
 
     /**
+     * Returns the total time for which sent batches have awaited their acknowledgement. The node compares it across its
+     * links to find a slow one.
+     *
+     * @return the time in nanoseconds; by default 0, with which a link counts as slow only when calls queue up behind it
+     */
+    default long busyNanos() {
+        return 0;
+    }
+
+    /**
      * Signals that the link has closed.
      *
      * @return a {@code Mono} that emits the reason

@@ -117,8 +117,8 @@ public final class FrameCodec {
         Frame frame = lane >= LANES.length || type == FrameType.RELAYED ? null : readBody(type, in);
         in.close(inner);
         int version = in.remaining() > 0 ? Math.max(1, in.readInt(Integer.MAX_VALUE, "version")) : 1;
-        return frame instanceof DisseminationFrame relayed
-                ? new Relayed(sender, ValueWire.listOf(to), LANES[lane], relayed, version)
+        return frame instanceof DisseminationFrame || frame instanceof CallSegment
+                ? new Relayed(sender, ValueWire.listOf(to), LANES[lane], frame, version)
                 : null; // skipped like an unknown type
     }
 

@@ -6,16 +6,19 @@ import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.calls.CoreDriver;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.Relayed;
+import dev.grapevine.protocol.health.LinkMonitor;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.topics.DisseminationCore;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -44,8 +47,15 @@ class RelayRouterTest {
             present::containsKey,
             new PeerCapabilities(),
             () -> 0);
-    private final RelayRouter detours = new RelayRouter(SELF, linked, topics, capabilities);
+    private final LinkMonitor links = new LinkMonitor(Duration.ZERO, 1, 0, change -> {});
+    private final RelayRouter detours =
+            new RelayRouter(SELF, linked, links, topics, CoreDriver.idleCore(), capabilities);
     private final List<Effect> effects = new ArrayList<>();
+
+    RelayRouterTest() {
+        links.linkUp(ANN, false);
+        links.linkUp(BEN, false);
+    }
 
     private static Member member(int number) {
         Origin origin = new Origin(new MemberId(number, number), 1);
@@ -79,7 +89,7 @@ class RelayRouterTest {
         assertThat(tick(0)).isEmpty();
         assertThat(tick(2.9)).isEmpty();
         assertThat(tick(3)).containsExactly(toCleBy(ANN));
-        assertThat(tick(3.5)).isEmpty();
+        assertThat(tick(3.2)).isEmpty();
         assertThat(tick(4)).containsExactly(toCleBy(ANN));
         capabilities.infer(BEN.origin(), false);
         List<Effect> calls = new ArrayList<>(tick(5));

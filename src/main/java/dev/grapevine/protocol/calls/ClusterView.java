@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.calls;
 
+import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Lifecycle;
@@ -24,6 +25,8 @@ public interface ClusterView {
 
     /** Returns whether the initial sync is in progress, so that the node may not know its cluster's members. */
     boolean isInInitialSync();
+
+    LinkState linkState(Origin peer);
 
     /** Returns whether a linked peer can move its waiting requests to another responder. */
     boolean movesRequests(Origin peer);

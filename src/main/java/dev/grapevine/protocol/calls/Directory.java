@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.calls;
 
+import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallMessage;
@@ -202,6 +203,14 @@ final class Directory {
     List<Responder> responders(CallName name) {
         Entry entry = find(name);
         return entry == null ? List.of() : entry.responders;
+    }
+
+    boolean isHealthy(Responder responder) {
+        return responder.session.isLocal() || cluster.linkState(responder.origin()) == LinkState.HEALTHY;
+    }
+
+    boolean isReachable(Responder responder) {
+        return responder.session.isLocal() || cluster.linkState(responder.origin()) != LinkState.STALLED;
     }
 
     /** Returns the least busy responder that can take a call now and is eligible. Equally busy ones take turns. */

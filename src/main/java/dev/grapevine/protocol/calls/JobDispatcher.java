@@ -38,6 +38,9 @@ final class JobDispatcher {
      */
     private static final String UNDECODABLE = "IllegalArgumentException: Cannot decode the payload with codec ";
 
+    /** How long a job waits for a worker with a healthy link. */
+    private static final long OVERFLOW_NANOS = 1_000_000_000L;
+
     private final SessionTable sessions;
     private final Directory directory;
     private final CallStep step;
@@ -98,11 +101,21 @@ final class JobDispatcher {
     }
 
     private boolean isAvailable(Responder worker) {
-        return worker.hasCapacity() && !worker.session.isStalled(step.now());
+        return worker.hasCapacity() && directory.isReachable(worker);
     }
 
     private @Nullable OpenJob next(JobBacklog backlog, Responder worker) {
-        return worker.health.acceptsJob(step.now()) ? backlog.next(retry -> router.allows(retry, worker)) : null;
+        OpenJob job = worker.health.acceptsJob(step.now()) ? backlog.next(retry -> router.allows(retry, worker)) : null;
+        return job == null || directory.isHealthy(worker) || mayUseBadLink(job) ? job : null;
+    }
+
+    /** A worker behind a bad link takes the overflow, but no keyed job, which would hold up the later ones of its key. */
+    private boolean mayUseBadLink(OpenJob job) {
+        return (job.line == null && step.hasPassed(job.retryAt + OVERFLOW_NANOS))
+                || directory.responders(job.backlog.name).stream()
+                        .noneMatch(other -> directory.isHealthy(other)
+                                && !other.health.isFailing()
+                                && (!job.isRetry() || router.allows(job, other)));
     }
 
     private void send(OpenJob job, Responder worker) {

@@ -61,7 +61,7 @@ final class RequestCaller {
     private final Directory directory;
     private final ClusterView cluster;
     private final CallStep step;
-    private final Predicate<Responder> isResponsive;
+
     private final RequestBalancer balancer;
 
     private final Map<Long, OpenRequest> open = new LinkedHashMap<>();
@@ -75,7 +75,6 @@ final class RequestCaller {
         this.cluster = cluster;
         this.step = step;
         this.balancer = new RequestBalancer(sessions, directory, step);
-        this.isResponsive = responder -> !responder.session.isStalled(step.now());
     }
 
     boolean isIdle() {
@@ -171,8 +170,9 @@ final class RequestCaller {
         } else if (request.member() != null) {
             return directory.at(request.name(), candidates.get(candidates.size() - 1)); // its latest epoch
         }
-        Responder responsive = directory.leastBusy(request.name(), isResponsive);
-        return responsive != null ? responsive : directory.leastBusy(request.name(), any -> true);
+        Responder best = directory.leastBusy(request.name(), directory::isHealthy);
+        best = best != null ? best : directory.leastBusy(request.name(), directory::isReachable);
+        return best != null ? best : directory.leastBusy(request.name(), any -> true);
     }
 
     private void send(OpenRequest call, Responder responder) {

@@ -15,9 +15,6 @@ final class Session {
     /** The queued bytes above which a session gets no new calls, and its peer's requests are not started. */
     private static final long CONGESTED_BYTES = 8 << 20;
 
-    /** The wait for an acknowledgement after which other peers are preferred. */
-    private static final long STALLED_NANOS = 1_000_000_000L;
-
     final Member peer;
 
     /** Null for the session of this member with itself. */
@@ -63,9 +60,5 @@ final class Session {
 
     boolean acceptsCalls() {
         return isConfirmed && !isCongested();
-    }
-
-    boolean isStalled(long now) {
-        return channel != null && channel.isWaiting() && channel.sinceProgress(now) > STALLED_NANOS;
     }
 }

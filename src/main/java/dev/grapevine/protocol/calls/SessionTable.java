@@ -205,7 +205,7 @@ final class SessionTable {
             step.reject(RejectReason.INVALID_RANGE, session, "acknowledgement of a call segment that was not sent");
             return;
         }
-        hasNewCapacity |= !session.isConfirmed || session.isStalled(step.now());
+        hasNewCapacity |= !session.isConfirmed;
         session.isConfirmed = true;
         if (channel.accept(segment, step.now())) {
             for (int i = 0; i < segment.messages().size(); i++) {

@@ -52,7 +52,7 @@ final class StallDetector {
         } else if (!isStalled && step.hasPassed(progressAt + stallNanos)) {
             isStalled = true;
             boolean isReachable = directory.responders(queue).stream()
-                    .anyMatch(worker -> worker.session.acceptsCalls() && !worker.session.isStalled(step.now()));
+                    .anyMatch(worker -> worker.session.acceptsCalls() && directory.isReachable(worker));
             report(isReachable ? Stall.WORKERS_BUSY : Stall.WORKERS_UNREACHABLE);
         }
     }

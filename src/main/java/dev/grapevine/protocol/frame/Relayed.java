@@ -4,7 +4,7 @@ import dev.grapevine.membership.Origin;
 import java.util.List;
 
 /**
- * A topic frame that is routed through a relay. The sender passes it to a linked member, which forwards it once to the
+ * A topic frame or call segment that is routed through a relay. The sender passes it to a linked member, which forwards it once to the
  * destinations.
  *
  * @param sender the original sender
@@ -15,8 +15,7 @@ import java.util.List;
  * @param version the newest protocol version common to sender and relay, in place of a hello between members without a
  *     link
  */
-public record Relayed(Origin sender, List<Origin> to, Lane lane, DisseminationFrame frame, int version)
-        implements Frame {
+public record Relayed(Origin sender, List<Origin> to, Lane lane, Frame frame, int version) implements Frame {
 
     /** The maximum number of destinations per frame. */
     public static final int MAX_RECEIVERS = 256;
@@ -27,7 +26,7 @@ public record Relayed(Origin sender, List<Origin> to, Lane lane, DisseminationFr
     }
 
     /** Creates a frame that advertises no version. */
-    public Relayed(Origin sender, List<Origin> to, Lane lane, DisseminationFrame frame) {
+    public Relayed(Origin sender, List<Origin> to, Lane lane, Frame frame) {
         this(sender, to, lane, frame, 1);
     }
 

@@ -100,6 +100,16 @@ final class Prober {
         }
     }
 
+    /** Repeats the ping of a probe in flight, which may have been lost with the previous connection. */
+    void pingAgain(Origin peer, Step step) {
+        Long sequence = sequenceOf.get(peer);
+        Probe probe = sequence == null ? null : inFlight.get(sequence);
+        if (sequence != null && probe != null) {
+            probe.isShifted = true;
+            sender.send(peer, new MembershipFrame.Ping(sequence, peer, sender.rumorsFor(peer)), step);
+        }
+    }
+
     void linkDown(Origin peer) {
         if (linked.remove(peer)) {
             neighbours.remove(peer);

@@ -4,6 +4,7 @@ import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.MemberRumor;
 import dev.grapevine.protocol.frame.MembershipFrame;
 import dev.grapevine.protocol.step.DialFailure;
@@ -14,6 +15,7 @@ import dev.grapevine.protocol.step.Pace;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -267,6 +269,11 @@ public final class SwimCore {
         }
     }
 
+    /** Pings a peer to test its link. The lack of an answer raises no suspicion. */
+    public void ping(Origin peer, Effects out) {
+        out.add(new Effect.Send(peer, Lane.CONTROL, new MembershipFrame.Ping(sender.nextSequence(), peer, List.of())));
+    }
+
     /**
      * Decides whether a connecting peer may have a link. Of two processes with the same id, the one with the later
      * epoch wins. If the epochs are equal, the lower address wins.
@@ -291,12 +298,16 @@ public final class SwimCore {
         Step step = beginStep(now, out);
         Origin origin = peer.origin();
         DialFailure refusal = admission.judge(peer);
+        boolean isReplacement = sender.isLinked(origin);
         sender.linkUp(origin);
         prober.linkUp(origin);
         if (!admission.admits(peer, refusal, step)) {
             return;
         }
         rumorHandler.meet(peer, step);
+        if (isReplacement) {
+            prober.pingAgain(origin, step);
+        }
         relays.linkUp(origin, step);
         if (leaving != null) {
             leaving.linkUp(origin, step);

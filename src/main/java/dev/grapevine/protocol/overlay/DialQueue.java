@@ -63,7 +63,7 @@ final class DialQueue {
             DialTarget target = all.next();
             if (target.dialling) {
                 inFlight++;
-            } else if (!links.isLinkedAt(target.address)) {
+            } else if (!links.worksAt(target.address)) {
                 boolean needed = isNeeded(target);
                 if (needed && !target.self) {
                     nextDial = settled || target.notBefore - nextDial < 0 ? target.notBefore : nextDial;
@@ -82,7 +82,7 @@ final class DialQueue {
     }
 
     private boolean isWaiting(DialTarget target) {
-        return !target.dialling && isNeeded(target) && !links.isLinkedAt(target.address) && !target.self;
+        return !target.dialling && isNeeded(target) && !links.worksAt(target.address) && !target.self;
     }
 
     private boolean isUnlinkedMember(DialTarget target) {
@@ -91,6 +91,9 @@ final class DialQueue {
 
     /** Returns whether a link to the target is needed. */
     private boolean isNeeded(DialTarget target) {
+        if (links.isStalledAt(target.address)) {
+            return true;
+        }
         if (view.isActive()) {
             // A seed that is already a known member gets no preference, or every node would dial it.
             return target.asked
@@ -101,6 +104,6 @@ final class DialQueue {
     }
 
     private int rank(DialTarget target) {
-        return isUnlinkedMember(target) ? 0 : target.seed ? 1 : 2;
+        return isUnlinkedMember(target) || links.isStalledAt(target.address) ? 0 : target.seed ? 1 : 2;
     }
 }

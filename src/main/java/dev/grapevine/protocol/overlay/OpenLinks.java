@@ -5,8 +5,10 @@ import dev.grapevine.membership.Origin;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -20,10 +22,14 @@ final class OpenLinks {
     /** Queried for every target in every step, and never iterated. */
     private final Map<Address, Integer> countAt = new HashMap<>();
 
+    /** The addresses of the links that are to be replaced. Never iterated. */
+    private final Set<Address> stalled = new HashSet<>();
+
     /** Adds a link, replacing any other to the same peer. */
     void add(OpenLink link) {
         remove(link.origin());
         byPeer.put(link.origin(), link);
+        stalled.remove(link.address());
         countAt.merge(link.address(), 1, Integer::sum);
     }
 
@@ -31,6 +37,7 @@ final class OpenLinks {
         OpenLink removed = byPeer.remove(peer);
         released.remove(peer);
         if (removed != null) {
+            stalled.remove(removed.address());
             countAt.computeIfPresent(removed.address(), (address, count) -> count > 1 ? count - 1 : null);
         }
         return removed;
@@ -46,6 +53,19 @@ final class OpenLinks {
 
     boolean isLinkedAt(Address address) {
         return countAt.containsKey(address);
+    }
+
+    /** Marks a link for replacement, or takes that back. Returns whether this is a change. */
+    boolean setStalled(OpenLink link, boolean isStalled) {
+        return isStalled ? stalled.add(link.address()) : stalled.remove(link.address());
+    }
+
+    boolean isStalledAt(Address address) {
+        return !stalled.isEmpty() && stalled.contains(address);
+    }
+
+    boolean worksAt(Address address) {
+        return isLinkedAt(address) && !isStalledAt(address);
     }
 
     boolean isEmpty() {

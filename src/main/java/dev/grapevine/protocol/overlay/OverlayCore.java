@@ -227,6 +227,17 @@ public final class OverlayCore {
         step(now, out);
     }
 
+    /** Dials a replacement for as long as a link is stalled. The link stays open, because its peer may only be paused. */
+    public void setStalled(Origin peer, boolean isStalled, Time now, Effects out) {
+        OpenLink link = links.get(peer);
+        if (link != null && links.setStalled(link, isStalled && !link.released)) {
+            DialTarget target = targets.at(link.address(), now.nanos());
+            target.failures = 0;
+            target.notBefore = now.nanos();
+            step(now, out);
+        }
+    }
+
     /** Keeps the link to a peer that has left, if there is one, until that peer stops. */
     public void departing(Origin peer, Effects out) {
         view.departing(peer, out);

@@ -27,10 +27,12 @@ public enum Capability {
     /** Moves a request that waits at one responder to another. */
     MOVING_REQUESTS(6),
     /** Answers queries for the history of its topics, and retains the messages of idle ones. */
-    HISTORY(6);
+    HISTORY(6),
+    /** Relays call segments, and accepts a route beside a stalled link. */
+    FAILOVER(7);
 
     /** The newest protocol version of this release. */
-    public static final int LATEST_VERSION = 6;
+    public static final int LATEST_VERSION = 7;
 
     private final int since;
 

@@ -4,6 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.Address;
+import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
@@ -66,6 +67,19 @@ public sealed interface Effect {
 
     /** Closes the link to a peer that is dead, replaced or released. */
     record Close(Origin peer) implements OfLink {}
+
+    /**
+     * The health of a link changed.
+     *
+     * @param isSkipped whether publishers do not wait for the peer
+     */
+    record LinkChanged(Origin peer, LinkState state, boolean isSkipped) implements OfLink {
+
+        /** Returns whether the connection, if there is one, should be replaced. */
+        public boolean isStalled() {
+            return state == LinkState.STALLED || state == LinkState.RELAYED;
+        }
+    }
 
     /**
      * A member, possibly this one, entered the view, left it or changed. Emitted when users should see the change. All

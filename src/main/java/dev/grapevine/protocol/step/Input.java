@@ -53,6 +53,16 @@ public sealed interface Input {
     /** The link to a peer is closed. */
     record LinkDown(Origin peer, LinkLoss cause) implements OfLink {}
 
+    /** A linked peer has dialled again and was refused. It may have found its connection dead. */
+    record Redialled(Origin peer) implements OfLink {}
+
+    /**
+     * The state of all outboxes, after each tick for as long as publishers wait for a peer or skip one.
+     *
+     * @param longestWait the nanoseconds for which the oldest single {@code publish} call has waited for the links
+     */
+    record LinksLoaded(List<LinkLoad> links, long longestWait) implements OfLink {}
+
     /**
      * An {@link Effect.Dial} did not produce a link.
      *

@@ -221,6 +221,7 @@ public final class AdmissionController {
     /** Queues a waiter. {@link #admitArrivals} must follow. */
     void add(Waiter waiter) {
         waiter.ticket = ++tickets;
+        waiter.queuedAt = eventLoop.now(TimeUnit.NANOSECONDS);
         boolean isLarge = waiter.isLarge();
         for (WaitQueue queue : shared) {
             if (queue.isBulk == (waiter instanceof Source)
@@ -230,6 +231,24 @@ public final class AdmissionController {
                 return;
             }
         }
+    }
+
+    public boolean hasWaiters() {
+        boolean any = !throttled.isEmpty();
+        for (int i = 0; i < shared.size() && !any; i++) {
+            any = !shared.get(i).isEmpty();
+        }
+        return any;
+    }
+
+    /** Returns the nanoseconds for which the oldest single call has waited for the links. */
+    public long longestWait() {
+        long now = eventLoop.now(TimeUnit.NANOSECONDS);
+        return shared.stream()
+                .filter(queue -> !queue.isBulk && !queue.isEmpty())
+                .mapToLong(queue -> now - queue.first().queuedAt)
+                .max()
+                .orElse(0);
     }
 
     /** Removes a waiter that has ended from its queue, if it is in one. */

@@ -25,6 +25,9 @@ abstract class Waiter {
     /** The position in arrival order across all wait queues. Confined to the event loop. */
     long ticket;
 
+    /** When it was queued, by the event loop's clock. */
+    long queuedAt;
+
     Waiter(Priority priority) {
         this.priority = priority;
     }

@@ -4,6 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.frame.Affiliation;
 import dev.grapevine.protocol.overlay.DeploymentGuard;
@@ -16,6 +17,7 @@ import dev.grapevine.wire.AffiliationCodec;
 import dev.grapevine.wire.Hello;
 import dev.grapevine.wire.MalformedFrameException;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,7 @@ public final class NodeHandshake implements Handshake {
     private @Nullable PeerLinks links;
     private Function<Member, @Nullable DialFailure> membershipCheck = member -> DialFailure.NOT_READY;
     private @Nullable Deployment deployment;
+    private Consumer<Origin> onRedial = peer -> {};
     private boolean open;
     private boolean warned;
 
@@ -65,6 +68,11 @@ public final class NodeHandshake implements Handshake {
     /** Sets the check that tells this deployment from others with the same cluster name. */
     public void setDeployment(DeploymentGuard guard, Supplier<Time> clock) {
         deployment = new Deployment(guard, clock);
+    }
+
+    /** Sets the callback for a dial that is refused because its peer has a link already. */
+    public void onRedial(Consumer<Origin> callback) {
+        onRedial = callback;
     }
 
     /** Updates the description of the local member that is sent in hellos. */
@@ -105,6 +113,9 @@ public final class NodeHandshake implements Handshake {
     @Override
     public @Nullable DialFailure judge(Hello remote, Bytes extension, boolean dialled) {
         DialFailure failure = check(remote, extension, dialled);
+        if (failure == DialFailure.DUPLICATE && !dialled) {
+            onRedial.accept(remote.member().origin());
+        }
         boolean namesake =
                 failure == DialFailure.FOREIGN_CLUSTER && remote.cluster().equals(cluster);
         if (failure != null && !dialled) { // an outbound refusal is logged when its dial fails

@@ -3,7 +3,9 @@ package dev.grapevine.runtime.link;
 import dev.grapevine.protocol.frame.Frame;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
@@ -39,16 +41,24 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
     /** The size in bytes at which an outbox counts as full and applies backpressure to publishers. */
     public static final long HIGH_WATER = 512 << 10;
 
+    /** What each topic or store may add to a full outbox that publishers skip. */
+    private static final int SHARE_BYTES = 32 << 10;
+
+    private static final int MAX_SHARES = 1024;
+
     private final int maxBatchBytes;
     private final long maxBytes;
     private final boolean dropOldest;
     private final Runnable onDrained;
     private final ArrayDeque<SizedFrame> queue = new ArrayDeque<>();
+
+    /** The bytes that each topic or store has added since the outbox was found full. */
+    private final Map<String, Integer> shares = new HashMap<>();
+
     private long bytes;
     private long requested;
-    private boolean full;
-    private long fullSince;
-    private boolean lagging;
+    private long sentBytes;
+    private long dips;
     private boolean draining;
     private boolean closed;
     private @Nullable CoreSubscriber<? super List<Frame>> subscriber;
@@ -138,22 +148,21 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
     }
 
     private void dequeued(long size) {
+        dips += isFull() && bytes - size < HIGH_WATER ? 1 : 0;
         bytes -= size;
-        full &= bytes >= HIGH_WATER; // resets the lag timer even if isLagging is not called in between
-        lagging &= bytes > 0;
+        sentBytes += size;
+        if (bytes < HIGH_WATER / 4 && !shares.isEmpty()) {
+            shares.clear();
+        }
     }
 
-    /** Moves the queued frames and the lag state to an empty outbox. */
+    /** Moves the queued frames to an empty outbox. */
     void moveTo(Outbox next) {
         next.queue.addAll(queue);
         next.bytes = bytes;
-        next.full = full;
-        next.fullSince = fullSince;
-        next.lagging = lagging;
+        next.dips = dips;
         queue.clear();
         bytes = 0;
-        full = false;
-        lagging = false;
     }
 
     boolean isClosed() {
@@ -165,22 +174,27 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
         return bytes;
     }
 
+    long sentBytes() {
+        return sentBytes;
+    }
+
+    /** Returns how often the outbox has ceased to be full. */
+    long dips() {
+        return dips;
+    }
+
     /**
-     * Returns whether the outbox stayed full for longer than the grace period and has not been empty since. The period
-     * starts at the first call that finds it full.
-     *
-     * @param now the current time in nanoseconds
-     * @param grace the grace period in nanoseconds
+     * Returns whether to drop a payload that no publisher has waited to send. From full until nearly empty, the outbox
+     * sheds its busy topics and stores, so that the quiet ones still get through.
      */
-    boolean isLagging(long now, long grace) {
-        if (!lagging && isFull()) {
-            if (!full) {
-                full = true;
-                fullSince = now;
-            }
-            lagging = now - fullSince > grace;
+    boolean sheds(String source, int size) {
+        if (!isFull() && shares.isEmpty()) {
+            return false;
         }
-        return lagging;
+        if (bytes >= 2 * HIGH_WATER || shares.size() >= MAX_SHARES) {
+            return true;
+        }
+        return shares.merge(source, size, (sum, more) -> Math.min(sum + more, SHARE_BYTES)) >= SHARE_BYTES;
     }
 
     /** Returns whether at least {@link #HIGH_WATER} bytes are queued. */

@@ -4,6 +4,7 @@ import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.LinkLoad;
 import dev.grapevine.transport.Link;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -24,6 +25,12 @@ final class PeerLink {
     private final Outbox data;
     private final Outbox bulk;
     private final Sinks.Empty<Void> firstReceived = Sinks.unsafe().empty();
+
+    /** Whether publishers do not wait for the peer. */
+    boolean isSkipped;
+
+    /** Whether the connection is to be replaced. */
+    boolean isStalled;
 
     PeerLink(Link link, int maxBatchBytes, Runnable onDrained) {
         this.link = link;
@@ -65,12 +72,22 @@ final class PeerLink {
         bulk.flush();
     }
 
-    boolean isDrained() {
-        return control.bytes() + critical.bytes() + data.bytes() + bulk.bytes() == 0;
+    long queuedBytes() {
+        return control.bytes() + critical.bytes() + data.bytes() + bulk.bytes();
+    }
+
+    boolean isFull() {
+        return data.isFull() || critical.isFull();
+    }
+
+    LinkLoad load() {
+        long sent = critical.sentBytes() + data.sentBytes() + bulk.sentBytes();
+        return new LinkLoad(origin(), isFull(), data.dips() + critical.dips(), sent, link.busyNanos());
     }
 
     /** Moves the queued frames to another link to the same peer. */
     void moveTo(PeerLink next) {
+        next.isSkipped = isSkipped;
         for (Lane lane : Lane.values()) {
             outbox(lane).moveTo(next.outbox(lane));
         }

@@ -10,8 +10,11 @@ import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.frame.Relayed;
 import dev.grapevine.protocol.overlay.LinkChoice;
+import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.LinkLoad;
 import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.PublishCapacity;
 import dev.grapevine.protocol.step.PublishFlow;
@@ -46,13 +49,6 @@ import reactor.core.scheduler.Scheduler;
 public final class PeerLinks implements AdmissionController.Room {
 
     private static final Logger log = LoggerFactory.getLogger(PeerLinks.class);
-
-    /**
-     * The longest time for which one full outbox may apply backpressure to local publishers. After that, the peer
-     * counts as lagging until the outbox is empty: it does not delay publishers, and it is sent digests instead of
-     * payloads, from which it learns what to pull.
-     */
-    public static final Duration LAG_GRACE = Duration.ofSeconds(1);
 
     /**
      * The outbox capacity for local writes. A write is applied before its caller is subject to backpressure, so this is
@@ -111,7 +107,9 @@ public final class PeerLinks implements AdmissionController.Room {
      */
     boolean wants(Origin peer, boolean dialled) {
         PeerLink existing = links.get(peer);
-        return existing == null || LinkChoice.replaces(existing.dialled(), dialled, self, peer.id());
+        return existing == null
+                || (dialled && existing.isStalled)
+                || LinkChoice.replaces(existing.dialled(), dialled, self, peer.id());
     }
 
     /**
@@ -173,6 +171,9 @@ public final class PeerLinks implements AdmissionController.Room {
         if (old == null) {
             return Mono.empty();
         }
+        if (old.isStalled) {
+            log.debug("Replaced the stalled connection to {}", origin);
+        }
         old.moveTo(peer);
         return retire(old, peer);
     }
@@ -202,6 +203,8 @@ public final class PeerLinks implements AdmissionController.Room {
             if (other.origin().equals(origin) && cause != LinkLoss.LOCAL) { // LOCAL: this side wants no link
                 replaced.remove(other);
                 links.put(origin, other);
+                other.isSkipped = peer.isSkipped;
+                other.isStalled = false;
                 return other.linkUp(null); // frames in flight may have been lost
             }
         }
@@ -231,11 +234,12 @@ public final class PeerLinks implements AdmissionController.Room {
             return;
         }
         Outbox outbox = peer.outbox(lane);
-        if (isPushed(lane) && isPayload(frame) && isLagging(outbox)) {
+        Outbox.SizedFrame measured = measured(frame);
+        String source = peer.isSkipped && isPushed(lane) ? sheddable(to, frame) : null;
+        if (source != null && outbox.sheds(source, measured.size())) {
             observer.framesDropped(DropReason.LAGGING, lane, 1);
             return;
         }
-        Outbox.SizedFrame measured = measured(frame);
         int dropped = isOwnWrite(lane, frame) ? outbox.offer(measured, WRITE_BYTES) : outbox.offer(measured);
         if (dropped > 0) {
             observer.framesDropped(DropReason.OUTBOX_FULL, lane, dropped);
@@ -248,11 +252,16 @@ public final class PeerLinks implements AdmissionController.Room {
         return lane == Lane.DATA || lane == Lane.CRITICAL;
     }
 
-    /** Returns whether the frame is a payload that a peer can recover later through digests and anti-entropy. */
-    private static boolean isPayload(Frame frame) {
-        return frame instanceof DisseminationFrame.Pushed
-                || frame instanceof AntiEntropyFrame.Operations
-                || frame instanceof EpidemicFrame;
+    /** Returns the topic or store of a payload that the peer can recover through digests and anti-entropy, or null. */
+    private @Nullable String sheddable(Origin to, Frame frame) {
+        if (frame instanceof Relayed relayed) {
+            return sheddable(to, relayed.frame());
+        } else if (frame instanceof DisseminationFrame.Pushed pushed) {
+            return pushed.topic();
+        } else if (frame instanceof AntiEntropyFrame.Operations operations) {
+            return operations.store();
+        }
+        return frame instanceof EpidemicFrame ? "" : null;
     }
 
     /**
@@ -263,8 +272,22 @@ public final class PeerLinks implements AdmissionController.Room {
         return lane == Lane.DATA && frame instanceof AntiEntropyFrame.Operations;
     }
 
-    private boolean isLagging(Outbox outbox) {
-        return outbox.isLagging(nanos.getAsLong(), LAG_GRACE.toNanos());
+    /** Applies the core's verdict on a link. */
+    public void changed(Effect.LinkChanged change) {
+        PeerLink peer = links.get(change.peer());
+        if (peer != null) {
+            peer.isSkipped = change.isSkipped();
+            peer.isStalled = change.isStalled();
+        }
+    }
+
+    public List<LinkLoad> loads() {
+        return links.values().stream().map(PeerLink::load).toList();
+    }
+
+    public long queuedBytes(Origin origin) {
+        PeerLink peer = links.get(origin);
+        return peer == null ? 0 : peer.queuedBytes();
     }
 
     /** Caches the size of the last frame, because the same frame is often sent to every peer in turn. */
@@ -304,18 +327,18 @@ public final class PeerLinks implements AdmissionController.Room {
             return false;
         }
         Lane lane = priority == Priority.CRITICAL ? Lane.CRITICAL : Lane.DATA;
-        boolean hasCapacity = true;
         for (PeerLink peer : links.values()) {
-            Outbox outbox = peer.outbox(lane);
-            hasCapacity &= isLagging(outbox) || !outbox.isFull();
+            if (!peer.isSkipped && peer.outbox(lane).isFull()) {
+                return false;
+            }
         }
-        return hasCapacity;
+        return true;
     }
 
-    /** Returns whether any outbox for published messages is full, so that its peer may time out as lagging. */
-    public boolean isAnyFull() {
+    /** Returns whether publishers wait for an outbox or skip one, so that the core needs the {@link #loads}. */
+    public boolean isLoaded() {
         for (PeerLink peer : links.values()) { // called after every step, so it avoids allocating a stream
-            if (peer.outbox(Lane.DATA).isFull() || peer.outbox(Lane.CRITICAL).isFull()) {
+            if (peer.isSkipped || peer.isFull()) {
                 return true;
             }
         }
@@ -362,7 +385,7 @@ public final class PeerLinks implements AdmissionController.Room {
     }
 
     public boolean isDrained() {
-        return links.values().stream().allMatch(PeerLink::isDrained);
+        return links.values().stream().allMatch(peer -> peer.queuedBytes() == 0);
     }
 
     int size() {

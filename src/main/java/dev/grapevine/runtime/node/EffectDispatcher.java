@@ -96,6 +96,8 @@ final class EffectDispatcher {
             }
         } else if (effect instanceof Effect.Close close) {
             links.close(close.peer());
+        } else if (effect instanceof Effect.LinkChanged changed) {
+            links.changed(changed);
         } else {
             throw Step.unhandled(effect);
         }

@@ -56,7 +56,7 @@ final class NodeLoop {
         this.admission = admission;
         this.tickNanos = settings.tickInterval().toNanos();
         this.core = new NodeCore(self, settings, environment.random(), environment.now());
-        this.timers = new NodeTimers(node, links, core::stagedBytes);
+        this.timers = new NodeTimers(node, links, admission, core);
         this.gossip =
                 new GossipRoundPipeline(settings.tickInterval(), eventLoop, environment.nanos(), this::untilRound);
         this.membership = new MembershipPipeline(self.origin(), node.views(), node.log(), node.observer());
@@ -64,6 +64,7 @@ final class NodeLoop {
                 new AntiEntropyPipeline(node.views(), node.log(), node.observer(), node.commands(), eventLoop);
         this.dispatcher = new EffectDispatcher(self.origin(), node, eventLoop, links, admission);
         node.handshake().setMembershipCheck(core::refusalOf);
+        node.handshake().onRedial(peer -> node.commands().accept(new Input.Redialled(peer)));
         node.handshake().setDeployment(core.deployment(), environment::now);
         node.views().members().setLeaveCheck(core::hasLeft);
         links.setPublishCapacity(core.publishCapacity());

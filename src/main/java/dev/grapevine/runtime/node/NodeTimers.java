@@ -1,17 +1,22 @@
 package dev.grapevine.runtime.node;
 
+import dev.grapevine.membership.LinkStatus;
+import dev.grapevine.protocol.NodeCore;
+import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Time;
+import dev.grapevine.runtime.ingress.AdmissionController;
 import dev.grapevine.runtime.ingress.StateBudget;
+import dev.grapevine.runtime.link.LinkLog;
 import dev.grapevine.runtime.link.PeerLinks;
 import dev.grapevine.runtime.store.StoreViews;
 import dev.grapevine.runtime.topic.AcknowledgeTimeouts;
 import dev.grapevine.runtime.topic.Backlog;
-import java.util.function.LongSupplier;
+import java.util.List;
 
 /** Runs the periodic work of the runtime at each gossip round, so that a node needs only one timer. */
 final class NodeTimers {
 
-    /** The maximum delay in noticing an acknowledgement timeout, a due log line or a lagging peer. */
+    /** The maximum delay in noticing an acknowledgement timeout or a due log line. */
     private static final long MAX_DELAY_NANOS = 250_000_000;
 
     private static final long WEIGH_NANOS = 1_000_000_000;
@@ -22,18 +27,23 @@ final class NodeTimers {
     private final PeerLinks links;
     private final StoreViews stores;
     private final StateBudget budget;
-    private final LongSupplier staged;
+    private final NodeComponents node;
+    private final AdmissionController admission;
+    private final NodeCore core;
+    private final LinkLog linkLog = new LinkLog();
     private long lastTick;
     private long lastWeighed;
 
-    NodeTimers(NodeComponents node, PeerLinks links, LongSupplier staged) {
+    NodeTimers(NodeComponents node, PeerLinks links, AdmissionController admission, NodeCore core) {
         this.acknowledgements = node.acknowledgements();
         this.backlog = node.backlog();
         this.log = node.log();
         this.links = links;
         this.stores = node.views().stores();
         this.budget = node.budget();
-        this.staged = staged;
+        this.node = node;
+        this.admission = admission;
+        this.core = core;
     }
 
     void tick(Time now) {
@@ -45,19 +55,32 @@ final class NodeTimers {
         if (Math.abs(now.nanos() - lastWeighed) >= WEIGH_NANOS) {
             lastWeighed = now.nanos();
             stores.weighAll();
+            reportLinks(now);
         }
-        budget.report(staged.getAsLong(), log::node);
+        if (links.isLoaded() || admission.hasWaiters()) {
+            node.commands().accept(new Input.LinksLoaded(links.loads(), admission.longestWait()));
+        }
+        budget.report(core.stagedBytes(), log::node);
+    }
+
+    private void reportLinks(Time now) {
+        List<LinkStatus> statuses = core.links(links::queuedBytes);
+        node.views().linksSampled(statuses);
+        node.observer().linksSampled(statuses);
+        linkLog.sampled(log.node(), statuses, now.nanos());
     }
 
     /** Runs after every step, because a state transfer can fill the heap between two ticks. */
     void checkBudget() {
-        budget.warnIfHigh(staged.getAsLong(), log::node, stores.catalog()::largest);
+        budget.warnIfHigh(core.stagedBytes(), log::node, stores.catalog()::largest);
     }
 
     /** Returns the nanoseconds until this work needs the next tick; not positive if it is overdue. */
     long untilTick(Time now) {
-        boolean isPending =
-                acknowledgements.hasSubscriptions() || backlog.needsTicks() || log.isTimed() || links.isAnyFull();
+        if (links.isLoaded() || admission.hasWaiters()) {
+            return 0;
+        }
+        boolean isPending = acknowledgements.hasSubscriptions() || backlog.needsTicks() || log.isTimed();
         return isPending ? lastTick + MAX_DELAY_NANOS - now.nanos() : Long.MAX_VALUE;
     }
 }

@@ -1,7 +1,6 @@
 package dev.grapevine.runtime.topic;
 
 import dev.grapevine.protocol.frame.Demand;
-import dev.grapevine.runtime.link.PeerLinks;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +22,7 @@ final class SubscriberPacer {
     /** A default subscriber must drain this much per {@link #GRACE_NANOS} to keep publishers paused. */
     private static final long MIN_DRAIN_BYTES = 4 << 20;
 
-    private static final long GRACE_NANOS = PeerLinks.LAG_GRACE.toNanos();
+    private static final long GRACE_NANOS = 1_000_000_000L;
 
     /** Idle times below this are scheduling noise. */
     private static final long MIN_IDLE_NANOS = 10_000_000L;

@@ -52,6 +52,11 @@ final class SimulatedLink implements Link, ConnectionListener {
     }
 
     @Override
+    public long busyNanos() {
+        return scheduler.busyNanos(now());
+    }
+
+    @Override
     public boolean dialled() {
         return end.dialled();
     }

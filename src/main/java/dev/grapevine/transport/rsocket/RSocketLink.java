@@ -90,6 +90,11 @@ final class RSocketLink implements Link {
     }
 
     @Override
+    public long busyNanos() {
+        return scheduler.busyNanos(nanos.getAsLong());
+    }
+
+    @Override
     public boolean dialled() {
         return connection.dialled();
     }

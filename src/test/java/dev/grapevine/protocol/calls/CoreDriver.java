@@ -6,6 +6,7 @@ import static dev.grapevine.protocol.calls.CallFixtures.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallMessage.Status;
@@ -27,13 +28,14 @@ import java.util.Random;
 import java.util.function.Consumer;
 
 /** Runs a {@link CallCore} that has joined a full mesh, in virtual time, and records its effects. */
-final class CoreDriver implements ClusterView {
+public final class CoreDriver implements ClusterView {
 
     static final int TICK_MILLIS = 50;
 
     final Member self;
     final List<Effect.Rejected> rejections = new ArrayList<>();
 
+    final Map<Origin, LinkState> linkStates = new HashMap<>();
     boolean peersMoveRequests = true;
 
     private final Lifecycle lifecycle = new Lifecycle();
@@ -153,6 +155,16 @@ final class CoreDriver implements ClusterView {
     @Override
     public boolean isPartial() {
         return false;
+    }
+
+    /** Returns a core for the tests of its collaborators. */
+    public static CallCore idleCore() {
+        return new CoreDriver(0).core;
+    }
+
+    @Override
+    public LinkState linkState(Origin peer) {
+        return linkStates.getOrDefault(peer, LinkState.HEALTHY);
     }
 
     @Override

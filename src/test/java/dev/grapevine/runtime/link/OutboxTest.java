@@ -181,55 +181,25 @@ class OutboxTest {
     }
 
     @Test
-    void itLagsOnceItHasBeenFullForTheGraceSinceThatWasFirstSeen() {
-        Outbox outbox = outbox(10_000, 10 << 20, false);
-        assertThat(outbox.isLagging(10, 30)).isFalse();
-        outbox.offer(frame(1, 600 << 10));
-        assertThat(outbox.isFull()).isTrue();
-        assertThat(outbox.isLagging(20, 30)).isFalse();
-        assertThat(outbox.isLagging(50, 30)).isFalse();
-        assertThat(outbox.isLagging(51, 30)).isTrue();
-    }
-
-    @Test
-    void oneThatLagsDoesSoUntilItIsEmpty() {
+    void aBusyTopicIsShedFromFullUntilNearlyEmpty() {
         Outbox outbox = outbox(10_000, 10 << 20, false);
         StepVerifier.create(outbox, 0)
                 .then(() -> {
-                    outbox.offer(frame(1, 600 << 10));
-                    outbox.offer(frame(2, 100));
-                    outbox.isLagging(0, 30);
-                    assertThat(outbox.isLagging(31, 30)).isTrue();
+                    outbox.offer(frame(1, 300 << 10));
+                    assertThat(outbox.sheds("busy", 40_000)).isFalse();
+                    outbox.offer(frame(2, 300 << 10));
+                    assertThat(outbox.sheds("busy", 40_000)).isTrue();
+                    assertThat(outbox.sheds("quiet", 100)).isFalse();
                 })
                 .thenRequest(1)
                 .expectNextCount(1)
-                .then(() -> {
-                    assertThat(outbox.isFull()).isFalse();
-                    assertThat(outbox.isLagging(40, 30)).isTrue();
-                })
+                .then(() -> assertThat(outbox.sheds("busy", 100)).isTrue())
                 .thenRequest(1)
                 .expectNextCount(1)
-                .then(() -> assertThat(outbox.isLagging(50, 30)).isFalse())
+                .then(() -> assertThat(outbox.sheds("busy", 40_000)).isFalse())
                 .thenCancel()
                 .verify();
-    }
-
-    @Test
-    void anOutboxThatDrainedWhileNobodyAskedIsNotTakenToHaveBeenFullAllTheTime() {
-        Outbox outbox = outbox(10_000, 10 << 20, false);
-        StepVerifier.create(outbox, 1)
-                .then(() -> {
-                    outbox.offer(frame(1, 600 << 10));
-                    assertThat(outbox.isLagging(20, 30)).isFalse();
-                    outbox.flush();
-                })
-                .expectNextCount(1)
-                .then(() -> {
-                    outbox.offer(frame(2, 600 << 10));
-                    assertThat(outbox.isLagging(90, 30)).isFalse();
-                })
-                .thenCancel()
-                .verify();
+        assertThat(outbox.dips()).isOne();
     }
 
     @Test

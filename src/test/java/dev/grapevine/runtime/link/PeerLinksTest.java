@@ -6,6 +6,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.clock.Dot;
 import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.membership.Address;
+import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
@@ -14,10 +15,10 @@ import dev.grapevine.observe.GrapevineObserver.DropReason;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
-import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.Operation;
+import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.topic.Priority;
@@ -48,12 +49,12 @@ class PeerLinksTest {
     private final List<String> dropped = new ArrayList<>();
     private final Map<Lane, Long> waiting = new EnumMap<>(Lane.class);
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
-    private long now;
+
     private final List<Integer> counts = new ArrayList<>();
     private final PeerLinks links = linksOf(new MemberId(1, 0));
 
     private PeerLinks linksOf(MemberId self) {
-        return new PeerLinks(self, LinkLimits.DEFAULT, time, () -> now, new GrapevineObserver() {
+        return new PeerLinks(self, LinkLimits.DEFAULT, time, () -> 0, new GrapevineObserver() {
             @Override
             public void framesDropped(DropReason reason, Lane lane, long count) {
                 dropped.add(reason + " " + lane);
@@ -345,20 +346,20 @@ class PeerLinksTest {
                         null)
                 .subscribe();
         assertThat(links.isThere(Priority.NORMAL, false)).isTrue();
-        assertThat(links.isAnyFull()).isFalse();
+        assertThat(links.isLoaded()).isFalse();
         links.send(PEER.origin(), Lane.DATA, payload(600 << 10));
         assertThat(links.isThere(Priority.NORMAL, false)).isFalse();
-        assertThat(links.isAnyFull()).isTrue();
+        assertThat(links.isLoaded()).isTrue();
         assertThat(links.isThere(Priority.CRITICAL, false)).isTrue();
-        now = PeerLinks.LAG_GRACE.toNanos() + 1;
+        links.changed(new Effect.LinkChanged(PEER.origin(), LinkState.LAGGING, true));
         assertThat(links.isThere(Priority.NORMAL, false)).isTrue();
         links.reportQueuedBytes();
         long before = waiting.get(Lane.DATA);
 
+        links.send(PEER.origin(), Lane.DATA, payload(32 << 10)); // exceeds the share of a quiet topic
         for (int i = 0; i < 1000; i++) {
             links.send(PEER.origin(), Lane.DATA, payload(1000));
         }
-        links.send(PEER.origin(), Lane.DATA, new EpidemicFrame.Offer(List.of(), true, true));
         assertThat(dropped).hasSize(1001).containsOnly("LAGGING DATA");
         links.reportQueuedBytes();
         assertThat(waiting).containsOnly(Map.entry(Lane.DATA, before));

@@ -1,0 +1,145 @@
+package dev.grapevine.protocol.health;
+
+import dev.grapevine.protocol.step.LinkLoad;
+import java.util.Collection;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether publishers skip one peer instead of waiting for it. Every burst is paced by its slowest link, so a
+ * peer is skipped only if it takes nothing, or is much slower than the others or than the callers.
+ */
+final class LagDetector {
+
+    /** The time for which a peer holds up publishers before it is judged. */
+    static final long GRACE_NANOS = 1_000_000_000L;
+
+    /** The bytes per second at which a link is never slow, however fast the others are. */
+    private static final long FAST_BYTES = 32 << 20;
+
+    /** The bytes per second below which a link may not let calls queue up. A default subscriber must drain as much. */
+    private static final long THIN_BYTES = 4 << 20;
+
+    /** How many times longer than the others a slow link is busy. */
+    private static final int SLOW_FACTOR = 4;
+
+    /** How long a skipped peer's link must have spare capacity before publishers wait for it again. */
+    private static final long RECOVERY_NANOS = 5_000_000_000L;
+
+    /** A peer that is skipped twice within this time was not merely paused. */
+    private static final long RELAPSE_NANOS = 30_000_000_000L;
+
+    private @Nullable LinkLoad latest;
+
+    // The totals since the last verdict.
+    private long elapsed;
+    private long held;
+    private long busy;
+    private long sent;
+
+    /** The time for which an outbox has been full without a dip. */
+    private long stuck;
+
+    private boolean isSkipped;
+    private boolean wasPaused;
+    private @Nullable Long saturatedAt;
+
+    boolean isSkipped() {
+        return isSkipped;
+    }
+
+    /**
+     * Records a sample.
+     *
+     * @param isHolding whether publishers would have to wait for the peer
+     * @param interval the time since the previous sample, or 0 if this is the first of a series
+     */
+    void sample(LinkLoad load, boolean isHolding, long interval, long now) {
+        LinkLoad previous = latest == null || interval == 0 ? load : latest;
+        elapsed += interval;
+        held += isHolding ? interval : 0;
+        busy += Math.max(0, load.busyNanos() - previous.busyNanos());
+        sent += Math.max(0, load.sentBytes() - previous.sentBytes());
+        stuck = load.isFull() && latest != null && load.dips() == latest.dips() ? stuck + interval : 0;
+        latest = load;
+        if (isSkipped) {
+            checkRecovery(isHolding, now);
+        } else if (stuck >= GRACE_NANOS) {
+            skip(now);
+        }
+    }
+
+    private void checkRecovery(boolean isHolding, long now) {
+        if (sent >= FAST_BYTES || (wasPaused && !isHolding)) {
+            isSkipped = false;
+            reset();
+        } else if (elapsed >= GRACE_NANOS) {
+            if (held > 0 || 2 * busy > elapsed) {
+                saturatedAt = now;
+            }
+            isSkipped = wasSaturatedWithin(RECOVERY_NANOS, now);
+            reset();
+        }
+    }
+
+    private boolean wasSaturatedWithin(long nanos, long now) {
+        return saturatedAt != null && now - saturatedAt < nanos;
+    }
+
+    /**
+     * Compares the peers that are waited for, once one of them has used up its grace period.
+     *
+     * @param areCallsLate whether a single {@code publish} call has waited for that long
+     */
+    static void judge(Collection<LagDetector> peers, boolean areCallsLate, long now) {
+        if (peers.stream().anyMatch(peer -> peer.held >= GRACE_NANOS || (areCallsLate && peer.isBottleneck()))) {
+            peers.stream()
+                    .filter(peer -> peer.isBottleneck()
+                            && (peer.isSlowAmong(peers) || (areCallsLate && peer.isThinAmong(peers))))
+                    .toList()
+                    .forEach(peer -> peer.skip(now));
+            peers.forEach(LagDetector::reset);
+        }
+    }
+
+    private boolean isBottleneck() {
+        return held >= GRACE_NANOS / 2;
+    }
+
+    /** Peers that get little of the traffic, because they have muted it, are no measure. */
+    private boolean isSlowAmong(Collection<LagDetector> peers) {
+        int receivers = 0;
+        int faster = 0;
+        for (LagDetector other : peers) {
+            if (other != this && 2 * other.sent >= sent) {
+                receivers++;
+                faster += SLOW_FACTOR * other.busy < busy ? 1 : 0;
+            }
+        }
+        return isSlowerThan(FAST_BYTES) && faster > 0 && 2 * faster >= receivers;
+    }
+
+    /** If all of several links are full, this member's own is the thin one. */
+    private boolean isThinAmong(Collection<LagDetector> peers) {
+        return isSlowerThan(THIN_BYTES)
+                && (peers.size() == 1
+                        || peers.stream().anyMatch(other -> 2 * other.held < held && 4 * other.busy <= 3 * busy));
+    }
+
+    private boolean isSlowerThan(long bytesPerSecond) {
+        return sent < bytesPerSecond * (held / 1e9);
+    }
+
+    private void skip(long now) {
+        wasPaused = stuck >= GRACE_NANOS / 2 && !wasSaturatedWithin(RELAPSE_NANOS, now);
+        isSkipped = true;
+        saturatedAt = now;
+        reset();
+    }
+
+    private void reset() {
+        elapsed = 0;
+        held = 0;
+        busy = 0;
+        sent = 0;
+    }
+}

@@ -1,0 +1,259 @@
+package dev.grapevine.protocol.health;
+
+import dev.grapevine.membership.LinkState;
+import dev.grapevine.membership.LinkStatus;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.AntiEntropyFrame;
+import dev.grapevine.protocol.frame.CallSegment;
+import dev.grapevine.protocol.frame.DisseminationFrame;
+import dev.grapevine.protocol.frame.Frame;
+import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.frame.MembershipFrame;
+import dev.grapevine.protocol.frame.Relayed;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.LinkLoad;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+
+/**
+ * Derives the {@link LinkState} of each peer from pings and outboxes. Publishers, dials, relays and calls all follow
+ * that state. It judges connections, and leaves the verdict on members to the failure detector. Pure.
+ */
+public final class LinkMonitor {
+
+    /** Outlasts two retransmissions by TCP, and leaves time for a new connection before a probe fails. */
+    private static final long MIN_TIMEOUT_NANOS = 750_000_000L;
+
+    private static final long PING_NANOS = 500_000_000L;
+
+    /** Limits a member with many links to 100 pings per second. */
+    private static final long PING_NANOS_PER_LINK = 10_000_000L;
+
+    private final Map<Origin, Peer> peers = new LinkedHashMap<>();
+    private final Consumer<Effect.LinkChanged> listener;
+    private final long timeout;
+
+    /** While something is timed, a longer gap between two steps is a local pause. */
+    private final long maxGap;
+
+    private long stepNanos;
+
+    /** The time since the start, without local pauses. */
+    private long now;
+
+    private long sampledAt;
+    private long dueAt = Long.MAX_VALUE;
+    private boolean isAwaiting;
+
+    public LinkMonitor(Duration probeTimeout, long tickNanos, long nanos, Consumer<Effect.LinkChanged> listener) {
+        this.timeout = Math.max(MIN_TIMEOUT_NANOS, probeTimeout.toNanos());
+        this.maxGap = PingTracker.RETRY_NANOS + tickNanos;
+        this.stepNanos = nanos;
+        this.sampledAt = nanos;
+        this.listener = listener;
+    }
+
+    /** Starts a step. */
+    public void begin(long nanos) {
+        long gap = nanos - stepNanos;
+        now += isAwaiting && gap > maxGap ? 0 : gap;
+        stepNanos = nanos;
+    }
+
+    /** Handles a new connection. A member that was declared dead starts on probation. */
+    public void linkUp(Member member, boolean wasDead) {
+        Peer peer = peer(member);
+        peer.isLinked = true;
+        peer.isRelayed = false;
+        peer.pings.connected(wasDead, now);
+        plan(peer);
+        report(peer);
+    }
+
+    private Peer peer(Member member) {
+        return peers.computeIfAbsent(member.origin(), origin -> new Peer(member, new PingTracker(timeout, now)));
+    }
+
+    /** Records that a member of a full mesh has no connection. */
+    public void linkDown(Member member) {
+        Peer peer = peer(member);
+        peer.isLinked = false;
+        report(peer);
+    }
+
+    /** Forgets a peer to which no link is wanted. */
+    public void remove(Origin origin) {
+        peers.remove(origin);
+    }
+
+    /** Forgets the peers without a connection, which is normal in partial-view mode. */
+    public void removeUnlinked() {
+        peers.values().removeIf(peer -> !peer.isLinked);
+    }
+
+    public void setRelayed(Member member, boolean isRelayed) {
+        Peer peer = peer(member);
+        peer.isRelayed = isRelayed;
+        report(peer);
+    }
+
+    /** Watches an outbound frame. The failure detector's pings count too, and are the only ones on an idle link. */
+    public void sent(Effect.Send send) {
+        if (send.frame() instanceof MembershipFrame.Ping ping) {
+            Peer peer = peers.get(send.to());
+            if (peer != null) {
+                peer.pings.pinged(ping.sequence(), now);
+                plan(peer);
+            }
+        } else if (send.lane() == Lane.BULK || isUserTraffic(send.frame())) {
+            check(send.to());
+        }
+    }
+
+    private static boolean isUserTraffic(Frame frame) {
+        return frame instanceof DisseminationFrame.Pushed
+                || frame instanceof CallSegment
+                || frame instanceof AntiEntropyFrame.Operations
+                || frame instanceof AntiEntropyFrame.AppliedQuery
+                || frame instanceof DisseminationFrame.CreditRequest
+                || frame instanceof Relayed;
+    }
+
+    /** Pings a linked peer soon. */
+    public void check(Origin origin) {
+        Peer peer = peers.get(origin);
+        if (peer != null) {
+            peer.pings.use();
+            plan(peer);
+        }
+    }
+
+    /** Watches the frames that arrived on a peer's own link. */
+    public void received(Origin from, List<Frame> frames) {
+        Peer peer = peers.get(from);
+        if (peer == null) {
+            return;
+        }
+        peer.pings.heard(now);
+        for (int i = 0; i < frames.size(); i++) {
+            if (frames.get(i) instanceof MembershipFrame.Ack ack) {
+                peer.pings.answered(ack.sequence(), now);
+                report(peer);
+                planAll();
+            }
+        }
+    }
+
+    /**
+     * Records the state of the outboxes.
+     *
+     * @param isFetching tests whether publishers wait for a peer to fetch retained messages
+     */
+    public void sample(Input.LinksLoaded sample, Predicate<Origin> isFetching) {
+        long interval = stepNanos - sampledAt > maxGap ? 0 : stepNanos - sampledAt;
+        sampledAt = stepNanos;
+        List<LagDetector> waitedFor = new ArrayList<>();
+        for (LinkLoad load : sample.links()) {
+            Peer peer = peers.get(load.peer());
+            if (peer != null) {
+                peer.lag.sample(load, load.isFull() || isFetching.test(load.peer()), interval, now);
+                if (!peer.lag.isSkipped()) {
+                    waitedFor.add(peer.lag);
+                }
+            }
+        }
+        LagDetector.judge(waitedFor, sample.longestWait() >= LagDetector.GRACE_NANOS, now);
+        peers.values().forEach(this::report);
+    }
+
+    /** Times out pings, and sends those that are due. */
+    public void tick(Consumer<Origin> ping) {
+        if (!isAwaiting && now < dueAt) {
+            return;
+        }
+        for (Peer peer : peers.values()) {
+            if (peer.isLinked) {
+                peer.pings.tick(now);
+                report(peer);
+                if (peer.pings.untilPing(pingInterval(), now) <= 0) {
+                    ping.accept(peer.member.origin());
+                }
+            }
+        }
+        planAll();
+    }
+
+    private long pingInterval() {
+        return Math.max(PING_NANOS, peers.size() * PING_NANOS_PER_LINK);
+    }
+
+    private void planAll() {
+        dueAt = Long.MAX_VALUE;
+        isAwaiting = false;
+        peers.values().forEach(this::plan);
+    }
+
+    private void plan(Peer peer) {
+        long wait = peer.pings.untilPing(pingInterval(), now);
+        if (peer.isLinked && wait != Long.MAX_VALUE) {
+            isAwaiting |= peer.pings.isAwaiting();
+            dueAt = Math.min(dueAt, now + (isAwaiting ? Math.min(wait, PingTracker.RETRY_NANOS) : wait));
+        }
+    }
+
+    /** Returns the nanoseconds until the next tick is needed. */
+    public long untilTick() {
+        return dueAt - now;
+    }
+
+    private void report(Peer peer) {
+        LinkState state = peer.state();
+        if (state != peer.reported.state() || peer.lag.isSkipped() != peer.reported.isSkipped()) {
+            peer.reported = new Effect.LinkChanged(peer.member.origin(), state, peer.lag.isSkipped());
+            listener.accept(peer.reported);
+        }
+    }
+
+    /** Returns the state of a link; stalled if there is none. */
+    public LinkState state(Origin origin) {
+        Peer peer = peers.get(origin);
+        return peer == null ? LinkState.STALLED : peer.reported.state();
+    }
+
+    public List<LinkStatus> statuses(ToLongFunction<Origin> backlog) {
+        return peers.values().stream()
+                .map(peer -> new LinkStatus(
+                        peer.member, peer.state(), peer.pings.roundTrip(), backlog.applyAsLong(peer.member.origin())))
+                .toList();
+    }
+
+    private static final class Peer {
+        private final Member member;
+        private final PingTracker pings;
+        private final LagDetector lag = new LagDetector();
+        private boolean isLinked;
+        private boolean isRelayed;
+        private Effect.LinkChanged reported;
+
+        Peer(Member member, PingTracker pings) {
+            this.member = member;
+            this.pings = pings;
+            this.reported = new Effect.LinkChanged(member.origin(), LinkState.HEALTHY, false);
+        }
+
+        LinkState state() {
+            if (!isLinked || pings.isStalled()) {
+                return isRelayed ? LinkState.RELAYED : LinkState.STALLED;
+            }
+            return pings.isLate() || lag.isSkipped() ? LinkState.LAGGING : LinkState.HEALTHY;
+        }
+    }
+}

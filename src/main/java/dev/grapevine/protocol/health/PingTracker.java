@@ -1,0 +1,139 @@
+package dev.grapevine.protocol.health;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** Judges one link by the answers to its pings. Times are those of {@link LinkMonitor}, which omit local pauses. */
+final class PingTracker {
+
+    private static final long NONE = -1;
+
+    /** The interval at which an unanswered ping is repeated, since a replaced connection or a full outbox loses it. */
+    static final long RETRY_NANOS = 250_000_000L;
+
+    /** How long a link must answer promptly after a timeout. */
+    private static final long PROBATION_NANOS = 1_500_000_000L;
+
+    /** The same after a slow answer on probation, which shows a lasting fault. */
+    private static final long LONG_PROBATION_NANOS = 5_000_000_000L;
+
+    /** Just below the 200 ms that a retransmission by TCP takes at least. */
+    private static final long SLOW_NANOS = 190_000_000L;
+
+    /** The timeouts after which a link is stalled although frames arrive, because it works in one direction only. */
+    private static final int ONE_WAY_TIMEOUTS = 4;
+
+    private static final int MAX_DOUBLINGS = 4;
+
+    private final long timeout;
+
+    /** The sequence number of the oldest unanswered ping. */
+    private long awaited = NONE;
+
+    private long awaitedSince;
+    private long latest = NONE;
+    private long pingedAt;
+    private long heardAt;
+    private long roundTrip = NONE;
+    private long minRoundTrip = NONE;
+    private long probationEnd;
+    private boolean isLate;
+    private boolean isStalled;
+    private boolean isUsed;
+
+    /** Each replacement that did not help doubles the patience, so that a very thin link keeps its connection. */
+    private int replacements;
+
+    PingTracker(long timeout, long now) {
+        this.timeout = timeout;
+        this.pingedAt = now;
+    }
+
+    /** Starts over on a new connection. */
+    void connected(boolean isDoubtful, long now) {
+        replacements = Math.min(MAX_DOUBLINGS, replacements + (isStalled ? 1 : 0));
+        isUsed |= awaited != NONE;
+        awaited = NONE;
+        isStalled = false;
+        isLate |= isDoubtful;
+        probationEnd = Math.max(probationEnd, now + PROBATION_NANOS);
+    }
+
+    /** Asks for a ping, because something depends on the link. */
+    void use() {
+        isUsed = true;
+    }
+
+    void pinged(long sequence, long now) {
+        if (awaited == NONE) {
+            awaited = sequence;
+            awaitedSince = now;
+        }
+        latest = sequence;
+        pingedAt = now;
+        isUsed = false;
+    }
+
+    void heard(long now) {
+        heardAt = now;
+    }
+
+    void answered(long sequence, long now) {
+        if (awaited == NONE || sequence < awaited || sequence > latest) {
+            return;
+        }
+        long waited = now - awaitedSince;
+        if (sequence == awaited) {
+            roundTrip = waited;
+            minRoundTrip = minRoundTrip == NONE ? waited : Math.min(minRoundTrip, waited);
+        }
+        if (isLate && waited > SLOW_NANOS + distance()) {
+            probationEnd = now + (awaitedSince < probationEnd ? LONG_PROBATION_NANOS : PROBATION_NANOS);
+        } else if (!isLate || now >= probationEnd) {
+            isLate = false;
+            replacements = 0;
+            probationEnd = 0;
+        }
+        awaited = NONE;
+        isStalled = false;
+    }
+
+    void tick(long now) {
+        if (awaited != NONE) {
+            long limit = timeout + distance();
+            long patience = limit << replacements;
+            isLate |= now - awaitedSince >= limit;
+            isStalled |= now - Math.max(awaitedSince, heardAt) >= patience
+                    || now - awaitedSince >= ONE_WAY_TIMEOUTS * patience;
+        }
+    }
+
+    private long distance() {
+        return Math.min(timeout, 2 * Math.max(0, minRoundTrip));
+    }
+
+    /** Returns the time until the next ping, given the interval for a healthy link that is in use. */
+    long untilPing(long interval, long now) {
+        if (awaited != NONE) {
+            return pingedAt + (isLate ? 2 * interval : RETRY_NANOS) - now;
+        }
+        return isLate ? pingedAt + interval / 5 - now : isUsed ? pingedAt + interval - now : Long.MAX_VALUE;
+    }
+
+    boolean isAwaiting() {
+        return awaited != NONE;
+    }
+
+    /** Returns whether a ping has timed out, and the link has not answered promptly for long enough since. */
+    boolean isLate() {
+        return isLate;
+    }
+
+    boolean isStalled() {
+        return isStalled;
+    }
+
+    @Nullable Duration roundTrip() {
+        return roundTrip == NONE ? null : Duration.ofNanos(roundTrip);
+    }
+}

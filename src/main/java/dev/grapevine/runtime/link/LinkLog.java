@@ -1,0 +1,55 @@
+package dev.grapevine.runtime.link;
+
+import dev.grapevine.membership.LinkState;
+import dev.grapevine.membership.LinkStatus;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.runtime.cluster.MembershipLog;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs a bad link once, and again when it has recovered. */
+public final class LinkLog {
+
+    private static final Logger log = LoggerFactory.getLogger(LinkLog.class);
+
+    /** How long a change must last to be logged, so that neither a short pause nor a flapping link fills the log. */
+    private static final long SETTLE_NANOS = 2_500_000_000L;
+
+    /** What the log last said about a link, and the last time that this was true. */
+    private record Logged(boolean isHealthy, long confirmedAt) {}
+
+    private Map<Origin, Logged> logged = Map.of();
+
+    public void sampled(String node, List<LinkStatus> links, long now) {
+        Map<Origin, Logged> next = new HashMap<>();
+        for (LinkStatus link : links) {
+            boolean isHealthy = link.state() == LinkState.HEALTHY;
+            Logged last = logged.getOrDefault(link.peer().origin(), new Logged(true, now));
+            boolean isNews = isHealthy != last.isHealthy() && now - last.confirmedAt() >= SETTLE_NANOS;
+            if (isNews) {
+                report(node, link);
+            }
+            next.put(link.peer().origin(), isNews || isHealthy == last.isHealthy() ? new Logged(isHealthy, now) : last);
+        }
+        logged = next;
+    }
+
+    private static void report(String node, LinkStatus link) {
+        String peer = MembershipLog.describe(link.peer());
+        switch (link.state()) {
+            case HEALTHY -> log.info("{}: the link to {} has recovered", node, peer);
+            case LAGGING ->
+                log.warn(
+                        "{}: the link to {} is lagging (round trip {}, backlog {} KiB); that member gets its messages late, and fewer calls",
+                        node,
+                        peer,
+                        link.roundTrip().map(time -> time.toMillis() + " ms").orElse("unknown"),
+                        link.backlogBytes() >> 10);
+            case STALLED -> log.warn("{}: the link to {} is stalled; dialling a new connection", node, peer);
+            case RELAYED -> log.warn("{}: the link to {} is stalled; relaying through another member", node, peer);
+        }
+    }
+}
