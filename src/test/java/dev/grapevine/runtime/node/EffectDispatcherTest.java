@@ -9,6 +9,8 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.NodeCore;
+import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
@@ -27,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
@@ -52,7 +55,11 @@ class EffectDispatcherTest {
     private final PeerLinks links = fixture.links;
     private final EffectDispatcher dispatcher =
             new EffectDispatcher(SELF, fixture.node, loop, links, fixture.admission());
-    private final NodeTimers timers = new NodeTimers(fixture.node, links, () -> 0);
+    private final NodeTimers timers = new NodeTimers(
+            fixture.node,
+            links,
+            fixture.admission(),
+            new NodeCore(NodeFixture.SELF, NodeSettings.defaults(), new SplittableRandom(1), new Time(0, 0)));
 
     /** As the transport does, writes at once and flushes at the end of the turn. */
     private final Link peer = new Link() {

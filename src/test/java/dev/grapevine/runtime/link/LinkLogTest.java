@@ -1,0 +1,57 @@
+package dev.grapevine.runtime.link;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.LogLines;
+import dev.grapevine.membership.Address;
+import dev.grapevine.membership.LinkState;
+import dev.grapevine.membership.LinkStatus;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.membership.Origin;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Test;
+
+@NullMarked
+class LinkLogTest {
+
+    private static final Member PEER =
+            new Member(new Origin(new MemberId(1, 1), 1), "outpost", new Address("127.0.0.1", 1), "", Map.of());
+
+    /** Takes the initial of the link's state for each second. */
+    private static List<String> logOf(String states) {
+        LinkLog log = new LinkLog();
+        return LogLines.of(LinkLog.class.getName(), () -> {
+            for (int second = 0; second < states.length(); second++) {
+                LinkState state = LinkState.values()["HLSR".indexOf(states.charAt(second))];
+                log.sampled(
+                        "node",
+                        List.of(new LinkStatus(PEER, state, Duration.ofMillis(140), 2048)),
+                        second * 1_000_000_000L);
+            }
+        });
+    }
+
+    @Test
+    void aFlappingLinkIsNamedOnce() {
+        assertThat(logOf("HLLLSLHLSSSRHHLLLL").stream().filter(line -> line.contains("outpost")))
+                .singleElement()
+                .asString()
+                .contains("lagging (round trip 140 ms, backlog 2 KiB)");
+    }
+
+    @Test
+    void aLinkIsNamedAgainAfterItHasRecovered() {
+        assertThat(logOf("HSSSHHHRRR"))
+                .filteredOn(line -> line.contains("is stalled"))
+                .hasSize(2);
+    }
+
+    @Test
+    void aShortPauseIsNotLogged() {
+        assertThat(logOf("HSLHHHSLHHH")).isEmpty();
+    }
+}
