@@ -62,9 +62,7 @@ final class AntiEntropyWire {
                 out.writeLong(query.census());
             }
         } else if (frame instanceof Applied applied) {
-            out.writeVarint(applied.number(), "number");
-            ContextWire.write(out, applied.context());
-            ContextWire.writeForgotten(out, applied.context());
+            writeApplied(out, applied);
         } else if (frame instanceof StateRequest request) {
             out.writeLong(request.session());
             writeCursor(out, request.cursor());
@@ -208,7 +206,20 @@ final class AntiEntropyWire {
     static Applied readApplied(WireReader in, boolean recovering) {
         String store = ValueWire.readName(in);
         long number = in.readVarint("number");
-        return new Applied(store, number, ContextWire.readForgotten(in, ContextWire.read(in)), recovering);
+        CausalContext context = ContextWire.readForgotten(in, ContextWire.read(in));
+        return new Applied(
+                store, number, context, recovering, in.remaining() > 0 && in.readBoolean("knows only voters"));
+    }
+
+    private static void writeApplied(WireWriter out, Applied applied) {
+        out.writeVarint(applied.number(), "number");
+        ContextWire.write(out, applied.context());
+        if (applied.knowsOnlyVoters()) {
+            ContextWire.write(out, applied.context().forgotten());
+            out.writeBoolean(true);
+        } else {
+            ContextWire.writeForgotten(out, applied.context());
+        }
     }
 
     static InventoryQuery readInventoryQuery(WireReader in) {

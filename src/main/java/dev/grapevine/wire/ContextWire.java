@@ -80,13 +80,16 @@ final class ContextWire {
      * are usable without it.
      */
     static void writeForgotten(WireWriter out, CausalContext context) {
-        PrunedOrigins forgotten = context.forgotten();
-        if (!forgotten.equals(PrunedOrigins.NOTHING)) {
-            out.writeVarint(forgotten.floor(), "floor");
-            out.writeLong(forgotten.sum());
-            out.writeCount(forgotten.spared().size(), AntiEntropyFrame.MAX_ORIGINS, "spared origins");
-            forgotten.spared().forEach(origin -> ValueWire.writeOrigin(out, origin));
+        if (!context.forgotten().equals(PrunedOrigins.NOTHING)) {
+            write(out, context.forgotten());
         }
+    }
+
+    static void write(WireWriter out, PrunedOrigins forgotten) {
+        out.writeVarint(forgotten.floor(), "floor");
+        out.writeLong(forgotten.sum());
+        out.writeCount(forgotten.spared().size(), AntiEntropyFrame.MAX_ORIGINS, "spared origins");
+        forgotten.spared().forEach(origin -> ValueWire.writeOrigin(out, origin));
     }
 
     /** Returns the context with the summary of pruned origins, if one follows. */

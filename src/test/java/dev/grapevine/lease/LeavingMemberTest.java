@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.test.StepVerifier;
 
 /** Spring leaves the cluster first, and then drains requests and handlers that still take leases. */
 @Tag("ci")
@@ -146,6 +147,63 @@ class LeavingMemberTest {
 
             assertThat(most).hasValue(1);
         });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 5})
+    void aLockLastsThroughTheDrainWhileAMinorityIsPaused(int size) {
+        SimulatedCluster cluster = start(size, size);
+        StepVerifier work = StepVerifier.create(cluster.node(0)
+                        .leases(Replicas.majority())
+                        .run("a", SOON, lease -> Mono.delay(ofSeconds(15), cluster.scheduler())))
+                .expectNext(0L)
+                .expectComplete()
+                .verifyLater();
+        cluster.advance(ofSeconds(1));
+
+        for (int member = 1; member <= size / 2; member++) {
+            cluster.stall(member, SOON);
+        }
+        cluster.stop(0);
+        cluster.advance(SOON);
+
+        work.verify(ofSeconds(1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 4, 6, 1_000})
+    void aMemberThatHasLeftAndItsReplacementNeverBothHaveAMajority(int millis) {
+        SimulatedCluster cluster = start(3, 3);
+        cluster.await(cluster.node(2).leave(), SOON);
+        cluster.advance(ofMillis(500));
+        cluster.grow(4);
+        cluster.partition(Set.of(2), Set.of(0, 3));
+        cluster.advance(ofMillis(millis));
+        cluster.partition(Set.of(1), Set.of(0, 3));
+
+        assertThat(withMajority(cluster, 0, 2)).hasSizeLessThan(2);
+    }
+
+    @Test
+    void onlyTheLatestMemberToLeaveARollingDeployCountsItself() {
+        SimulatedCluster cluster = start(3, 3);
+        cluster.await(cluster.node(2).leave(), SOON);
+        cluster.grow(4);
+        cluster.advance(ofSeconds(3));
+        cluster.await(cluster.node(1).leave(), SOON);
+        cluster.advance(ofSeconds(1));
+        cluster.partition(Set.of(0, 2), Set.of(1, 3));
+
+        assertThat(withMajority(cluster, 1, 2)).containsExactly(1);
+    }
+
+    private static List<Integer> withMajority(SimulatedCluster cluster, Integer... members) {
+        Flux<Integer> confirmed = Flux.just(members).flatMap(member -> cluster.node(member)
+                .map("a", Codecs.utf8())
+                .put("k", "v", Replicas.majority(), SOON)
+                .thenReturn(member)
+                .onErrorComplete(NotConfirmedException.class));
+        return cluster.await(confirmed.collectList(), SOON.multipliedBy(2));
     }
 
     @Test

@@ -124,7 +124,8 @@ final class RandomFrames {
                         1 + random.nextInt(3_600_000)),
                 () -> new AntiEntropyFrame.StateRequest(name(), random.nextLong(), cursor(), 2 + random.nextInt(99)),
                 () -> new AntiEntropyFrame.AppliedQuery(name(), number(), random.nextBoolean() ? dot() : null, -1),
-                () -> new AntiEntropyFrame.Applied(name(), number(), context(), random.nextBoolean()),
+                () -> new AntiEntropyFrame.Applied(
+                        name(), number(), context(), random.nextBoolean(), random.nextBoolean()),
                 () -> new AntiEntropyFrame.InventoryQuery(name(), random.nextLong()),
                 () -> new AntiEntropyFrame.Inventory(
                         name(),

@@ -145,16 +145,19 @@ public sealed interface AntiEntropyFrame extends Frame {
      * @param number the request id
      * @param context the sender's causal context if it was requested, otherwise empty
      * @param recovering whether the sender may lack writes that a majority confirmed before it started
+     * @param knowsOnlyVoters whether the sender knows of no member that could take the voter slot of the receiver. Set only
+     *     if the receiver has left
      */
-    record Applied(String store, long number, CausalContext context, boolean recovering) implements AntiEntropyFrame {
+    record Applied(String store, long number, CausalContext context, boolean recovering, boolean knowsOnlyVoters)
+            implements AntiEntropyFrame {
         /** Creates the answer of a recovered member. */
         public Applied(String store, long number, CausalContext context) {
-            this(store, number, context, false);
+            this(store, number, context, false, false);
         }
 
         @Override
         public int size() {
-            return 16 + SizeBounds.text(store) + SizeBounds.context(context);
+            return 17 + SizeBounds.text(store) + SizeBounds.context(context);
         }
     }
 

@@ -422,6 +422,7 @@ public final class AntiEntropyCore {
     /** Returns the writes to the {@link Census} with which this member announces its leave. */
     public List<Input.Write> leave() {
         links.forEach(recovery::linked);
+        recovery.leave();
         return censusWriter.leave();
     }
 

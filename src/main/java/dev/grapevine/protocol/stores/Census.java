@@ -278,6 +278,14 @@ public final class Census {
         return voters;
     }
 
+    /** Returns whether every member that was seen here, present or lost, has a vote on record or has left. */
+    boolean knowsOnlyVoters() {
+        long listed = all().stream()
+                .filter(entry -> writers.isPresent(entry.member()) && (entry.counts() || entry.status() == Status.LEFT))
+                .count();
+        return listed == writers.present() && unlisted.isEmpty();
+    }
+
     /** Returns whether the absent voters could confirm writes among themselves. */
     boolean mayAbsentBeMajority() {
         return 2 * count(CensusEntry::counts) > Math.max(writers.expected(), voters);

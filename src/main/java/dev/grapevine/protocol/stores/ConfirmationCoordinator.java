@@ -155,7 +155,8 @@ final class ConfirmationCoordinator {
         }
         CausalContext context = upTo == null ? stores.context(query.store()) : CausalContext.EMPTY;
         boolean votes = recovery.votesFor(query.census());
-        Applied answer = new Applied(query.store(), query.number(), context, current && !votes);
+        Applied answer =
+                new Applied(query.store(), query.number(), context, current && !votes, recovery.isSlotVacant(from));
         Effect.Send send = new Effect.Send(from, Lane.DATA, answer);
         long position = stores.confirmablePosition(query.store());
         if (stores.journal().isConfirmable(position)) {
@@ -194,6 +195,7 @@ final class ConfirmationCoordinator {
         for (PendingCall call : calls) {
             if (answer.number() > call.lastEarlierQuery && call.stores.contains(answer.store())) {
                 call.answered(place, there, !answer.recovering() || recovery.isFellowLeaver(from), now);
+                call.isSlotVacant &= answer.knowsOnlyVoters() || !call.at(place).recovered;
                 reading |= !call.ordered;
             }
         }
@@ -225,8 +227,9 @@ final class ConfirmationCoordinator {
         long elapsed = now.nanos() - call.startedAt;
         boolean isAmongLeavers = recovery.isAmongLeavers(call.wanted, present);
         Set<Origin> members = isAmongLeavers ? new LinkedHashSet<>(links) : present;
-        int needed =
-                isAmongLeavers ? recovery.neededAmongLeavers(members.size()) : recovery.needed(call.wanted, members);
+        int needed = isAmongLeavers
+                ? recovery.neededAmongLeavers(members.size())
+                : recovery.needed(call.wanted, members, call.isSlotVacant);
         boolean read = call.ordered || hasRead(call, needed, members, elapsed);
         Bytes key = call.key;
         Verdict verdict = null;

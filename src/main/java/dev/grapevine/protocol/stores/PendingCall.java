@@ -58,6 +58,9 @@ final class PendingCall {
     /** Whether the read phase of a two-phase call has ended. */
     boolean ordered;
 
+    /** Whether every vote so far has reported that no member can have taken this one's slot since its leave. */
+    boolean isSlotVacant = true;
+
     private final Map<Place, Progress> places = new HashMap<>();
 
     PendingCall(Confirm wanted, List<String> stores, long startedAt, long lastEarlierQuery, @Nullable Bytes key) {

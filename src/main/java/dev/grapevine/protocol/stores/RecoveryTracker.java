@@ -47,6 +47,9 @@ final class RecoveryTracker {
     /** The peers that this member has been linked to since its leave. */
     private final Set<Origin> lastPeers = new HashSet<>();
 
+    /** The census at the leave, for as long as this member {@link #keepsSlot keeps its voter slot}. */
+    private final Map<Origin, CensusEntry> censusAtLeave = new TreeMap<>();
+
     private boolean ready;
     private boolean recovered;
 
@@ -178,6 +181,34 @@ final class RecoveryTracker {
         return census.size();
     }
 
+    /** Records the leave, before it is written to the census. One that lowers the size leaves no slot to keep. */
+    void leave() {
+        if (census.counts(self) && census.voters() <= writers.expected()) {
+            census.all().forEach(entry -> censusAtLeave.put(entry.member(), entry));
+        }
+    }
+
+    /**
+     * Returns whether this member still counts after its leave, because no other can have taken its slot. All majorities
+     * are then drawn from the same expected members. A newcomer syncs with a member of each before it votes, so the peers
+     * that answer must know of none either.
+     */
+    private boolean keepsSlot() {
+        return !censusAtLeave.isEmpty()
+                && census.knowsOnlyVoters()
+                && census.all().stream().noneMatch(this::isNewcomer);
+    }
+
+    private boolean isNewcomer(CensusEntry entry) {
+        CensusEntry before = censusAtLeave.get(entry.member());
+        return before == null || (entry.isVoter() && !before.isVoter()) || (entry.counts() && !before.counts());
+    }
+
+    /** Returns whether a peer has left, and no member that is known here could take its slot. */
+    boolean isSlotVacant(Origin peer) {
+        return census.hasLeft(peer) && census.knowsOnlyVoters();
+    }
+
     void linked(Origin peer) {
         if (hasLeft()) {
             lastPeers.add(peer);
@@ -208,11 +239,14 @@ final class RecoveryTracker {
 
     /**
      * Returns how many members a call needs, including this one. One that has left is ignored by the others, including those
-     * that have left too. It therefore needs all or a majority of the remaining members without counting itself.
+     * that have left too. It therefore needs all or a majority of the remaining members without counting itself,
+     * unless it {@link #keepsSlot keeps its slot}.
+     *
+     * @param isSlotVacant whether every peer that has voted reported {@link #isSlotVacant}
      */
-    int needed(Confirm call, Set<Origin> members) {
+    int needed(Confirm call, Set<Origin> members, boolean isSlotVacant) {
         int needed = call.members().applyAsInt(call.majority() ? size() : members.size());
-        if (!hasLeft() || !call.ofAll() || members.contains(self)) {
+        if (!hasLeft() || !call.ofAll() || members.contains(self) || (call.majority() && isSlotVacant && keepsSlot())) {
             return needed;
         }
         int remaining = Math.max(members.size(), call.majority() ? census.learnedSize() - 1 : 0);
@@ -277,6 +311,9 @@ final class RecoveryTracker {
     }
 
     void evaluate() {
+        if (!keepsSlot()) {
+            censusAtLeave.clear(); // the newcomer's entry may be removed again
+        }
         if (recovered && !hasLeft() && wasCounted && !isCounted() && census.isInUse()) {
             recovered = false; // the others replaced this member, or gave it up, during a partition
             isIntact = false;
