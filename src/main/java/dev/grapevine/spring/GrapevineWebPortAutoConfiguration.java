@@ -2,9 +2,11 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +36,8 @@ public class GrapevineWebPortAutoConfiguration {
     /** The metadata key. A value set by the application takes precedence. */
     static final String HTTP_PORT = "http.port";
 
+    private static final Set<JoinState> NOT_RUNNING = Set.of(JoinState.NEW, JoinState.LEFT, JoinState.STOPPED);
+
     private static final Logger LOG = LoggerFactory.getLogger(GrapevineWebPortAutoConfiguration.class);
 
     /** Creates the configuration; Spring calls this. */
@@ -56,7 +60,8 @@ public class GrapevineWebPortAutoConfiguration {
         @Override
         public void onApplicationEvent(WebServerInitializedEvent event) {
             boolean own = !WebServerApplicationContext.hasServerNamespace(event.getApplicationContext(), "management");
-            if (own && grapevine.currentState() == JoinState.BOUND) {
+            // An update may have joined the node already.
+            if (own && !Mocks.isMock(grapevine) && !NOT_RUNNING.contains(grapevine.currentState())) {
                 announce(grapevine, event.getWebServer().getPort());
             }
         }

@@ -7,10 +7,7 @@ import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.ReplicatedMap;
-import dev.grapevine.runtime.Environment;
 import dev.grapevine.simulation.network.FrameCarrier;
-import dev.grapevine.simulation.network.SimulatedHost;
-import dev.grapevine.simulation.network.SimulatedTransport;
 import dev.grapevine.transport.LinkLimits;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +19,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Scheduler;
 import reactor.test.StepVerifier;
 
 /** Writes on a node whose initial sync has not ended. */
@@ -113,12 +109,7 @@ class JoinerWritesTest {
     @Test
     void removalsBeforeTheJoinCompleteImmediatelyAndReachTheClustersValues() {
         completes(
-                1,
-                map(joiner)
-                        .remove("a")
-                        .then(joiner.bind())
-                        .then(map(joiner).remove("b"))
-                        .then(map(joiner).update("c", value -> value)));
+                1, map(joiner).remove("a").then(joiner.bind()).then(map(joiner).remove("b")));
         completes(2000, joiner.join().then(joiner.ready()));
         assertThat(map(first).snapshot()).isEqualTo(Map.of("c", "3"));
     }
@@ -147,6 +138,35 @@ class JoinerWritesTest {
         completes(2000, joiner.join().then(joiner.ready()));
 
         assertThat(map(first).get("c")).isEqualTo("3!");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "!"})
+    void anUpdateBetweenBindAndJoinActsOnTheClustersValue(String suffix) {
+        completes(
+                2000,
+                joiner.bind()
+                        .then(map(joiner).update("c", value -> value + suffix))
+                        .then(joiner.join()));
+
+        assertThat(map(first).get("c")).isEqualTo("3" + suffix);
+    }
+
+    @Test
+    void anUpdateBetweenBindAndJoinDoesNotDeadlockBehindAnEarlierOne() {
+        Mono<String> update = map(joiner).update("c", value -> value + "!");
+        update.subscribe();
+        completes(2000, joiner.bind().then(update).then(joiner.join()));
+
+        assertThat(map(first).get("c")).isEqualTo("3!!");
+    }
+
+    @Test
+    void aResetBetweenBindAndJoinActsOnTheClustersValue() {
+        completes(100, first.counter("n").add(5));
+        completes(2000, joiner.bind().then(joiner.counter("n").reset()).then(joiner.join()));
+
+        assertThat(first.counter("n").value()).isZero();
     }
 
     @Test
@@ -207,20 +227,7 @@ class JoinerWritesTest {
     }
 
     private GrapevineBuilder builder() {
-        SimulatedHost host = context.addHost();
-        Scheduler users = host.process().parallel();
-        SimulationScheduler time = context.scheduler();
-        String address = host.address().toString();
-        return Grapevine.builder("orders")
-                .bind(address)
-                .transport(new SimulatedTransport(context.network(), host))
-                .environment(new Environment(
-                        users,
-                        users,
-                        users,
-                        time::nanos,
-                        () -> 1 + time.nanos() / 1_000_000,
-                        SimulationRandom.derive(1, address)));
+        return SimulatedBuilders.onNextHost(context);
     }
 
     private static ReplicatedMap<String, String> map(Grapevine node) {

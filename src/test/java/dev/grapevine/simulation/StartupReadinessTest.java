@@ -10,12 +10,10 @@ import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.replicated.ReplicatedMap;
-import dev.grapevine.runtime.Environment;
 import dev.grapevine.simulation.network.Acceptor;
 import dev.grapevine.simulation.network.ConnectionEnd;
 import dev.grapevine.simulation.network.FrameCarrier;
 import dev.grapevine.simulation.network.SimulatedHost;
-import dev.grapevine.simulation.network.SimulatedTransport;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.wire.Hello;
 import java.io.IOException;
@@ -30,7 +28,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Scheduler;
 
 /** What {@code ready()} guarantees when a start meets faults. */
 @Tag("ci")
@@ -260,22 +257,8 @@ class StartupReadinessTest {
         assertThat(isReadyWithin(holder, Duration.ofMillis(100))).isTrue();
     }
 
-    /** Builds a node on the next host; {@link SimulatedCluster} offers no choice of seeds. */
     private GrapevineBuilder builder() {
-        SimulatedHost host = context.addHost();
-        Scheduler users = host.process().parallel();
-        SimulationScheduler time = context.scheduler();
-        String address = host.address().toString();
-        return Grapevine.builder("test")
-                .bind(address)
-                .transport(new SimulatedTransport(context.network(), host))
-                .environment(new Environment(
-                        users,
-                        users,
-                        users,
-                        time::nanos,
-                        () -> 1 + time.nanos() / 1_000_000,
-                        SimulationRandom.derive(1, address)));
+        return SimulatedBuilders.onNextHost(context);
     }
 
     private Grapevine start(GrapevineBuilder builder) {

@@ -172,6 +172,22 @@ class EarlyRequestsTest {
     }
 
     @Test
+    void anUpdateAheadOfTheWebServerSeesTheClustersValueAndThePortIsStillPublished() {
+        Mono<?> update = Mono.defer(() -> context.join()
+                .getBean(Grapevine.class)
+                .map("data", Codecs.utf8())
+                .update("key", value -> value + "!"));
+        GrapevineLifecycle early =
+                GrapevineLifecycle.companion("early", peer.join().then(update).then(), Mono.empty());
+        Mono.fromFuture(context).subscribe(created -> created.getBeanFactory().registerSingleton("early", early));
+        start();
+
+        Grapevine node = context.join().getBean(Grapevine.class);
+        assertThat(node.map("data", Codecs.utf8()).get("key")).isEqualTo("value!");
+        assertThat(node.self().metadata()).containsEntry("http.port", Integer.toString(port));
+    }
+
+    @Test
     void aPropertyTurnsTheWaitOff() {
         start("grapevine.http.await-sync=false");
 

@@ -87,6 +87,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
     private volatile @Nullable Stages stages;
     private volatile boolean closed;
     private volatile Mono<Void> joined = Mono.empty();
+    private volatile Runnable earlyJoin = () -> {};
 
     /**
      * Creates a gate that holds calls until {@link #open}. Normal, critical and throttled publish calls, and writes,
@@ -142,8 +143,16 @@ public final class Ingress implements PublishIngress, WriteIngress {
     }
 
     /** Makes the calls that wait for the bind wait for the sync too. Their callers cannot be those that start the node. */
-    public void expectInitialSync() {
+    public void expectInitialSync(Runnable join) {
+        earlyJoin = join;
         joined = syncBegun.asMono().or(stopped.asMono());
+    }
+
+    @Override
+    public void joinEarly() {
+        if (isBound() && !syncGate.hasJoined()) {
+            earlyJoin.run();
+        }
     }
 
     /** Holds the writes that need the cluster's state until the sync has ended. Idempotent and thread-safe. */

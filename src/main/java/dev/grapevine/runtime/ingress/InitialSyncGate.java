@@ -61,6 +61,10 @@ final class InitialSyncGate {
         }
     }
 
+    boolean hasJoined() {
+        return state.get() != State.NOT_JOINED;
+    }
+
     /** Returns whether a write has to go through {@link #pass}. */
     boolean concerns(WriteScope scope) {
         State current = state.get();

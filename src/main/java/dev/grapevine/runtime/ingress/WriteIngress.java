@@ -53,6 +53,9 @@ public interface WriteIngress {
      */
     Mono<Void> writeAll(Flux<PendingWrite> writes);
 
+    /** Joins a bound node for a call that can neither be repeated after the sync nor wait for its own caller to join. */
+    default void joinEarly() {}
+
     /** Starts a write now, or after the initial sync if it needs the cluster's state or follows a write that does. */
     default Mono<Void> inTurn(WriteScope scope, Supplier<Mono<Void>> write) {
         return write.get();

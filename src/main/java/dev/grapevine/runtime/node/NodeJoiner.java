@@ -6,7 +6,9 @@ import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.runtime.support.StoppedErrors;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.RejectedExecutionException;
 import reactor.core.publisher.Mono;
 
 /** Joins the cluster, and updates the local member's metadata, by sending commands to the core. */
@@ -21,7 +23,16 @@ public final class NodeJoiner {
         this.status = node.status();
         this.self = node.self();
         if (node.hasSeeds()) {
-            node.ingress().expectInitialSync();
+            node.ingress().expectInitialSync(this::joinEarly);
+        }
+    }
+
+    private void joinEarly() {
+        holdWrites();
+        try {
+            Objects.requireNonNull(status.bound()).scheduler().schedule(this::enter);
+        } catch (RejectedExecutionException hasStopped) {
+            throw StoppedErrors.create();
         }
     }
 
@@ -36,16 +47,24 @@ public final class NodeJoiner {
         return status.onEventLoop(bound -> joinNow());
     }
 
-    private Mono<Void> joinNow() {
+    /** Returns false if the core has stopped. */
+    private boolean enter() {
         if (status.lifecycle().enter(Phase.JOINED)) {
             holdWrites();
             if (!node.commands()
                     .accept(new Input.Join(
                             List.of(), node.hasSeeds(), node.config().expectedMembers()))) {
-                return Mono.error(StoppedErrors.create());
+                return false;
             }
             status.beginSearch();
             node.handshake().setOpen(true);
+        }
+        return true;
+    }
+
+    private Mono<Void> joinNow() {
+        if (!enter()) {
+            return Mono.error(StoppedErrors.create());
         }
         return status.isLeaving()
                 ? Mono.error(new IllegalStateException(

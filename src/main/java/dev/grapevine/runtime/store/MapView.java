@@ -233,6 +233,12 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         return store.ingress().inTurn(new WriteScope(store.name(), key, length, needsState && awaitsSync()), write);
     }
 
+    private void joinEarly() {
+        if (awaitsSync()) {
+            store.ingress().joinEarly();
+        }
+    }
+
     /** A member writes only its own presence entries, and the library's stores have their own rules for starting. */
     private boolean awaitsSync() {
         return type != StoreType.PRESENCE && !name().startsWith("grapevine.");
@@ -404,8 +410,12 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             Retry retry = Retry.indefinitely().filter(KeyChangedException.class::isInstance);
             Mono<Void> ready = Mono.defer(
                     () -> awaitsSync() ? store.ingress().inTurn(WriteScope.READ, Mono::empty) : Mono.empty());
+            joinEarly(); // also ahead of the queue, where an update from before the bind waits for the join
             // The sync is awaited outside the queue, so that concurrent updates share it.
-            return updates.enqueue(store.ingress().bound().then(ready).then(attempt.retryWhen(retry)))
+            return updates.enqueue(store.ingress()
+                            .bound()
+                            .then(ready.doFirst(this::joinEarly))
+                            .then(attempt.retryWhen(retry)))
                     .singleOptional()
                     .flatMap(result -> store.ingress().synced(store.name()).then(Mono.justOrEmpty(result)));
         });
@@ -486,8 +496,12 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             int length,
             boolean needsState,
             Function<SortedTree<Siblings>, List<Input.Write>> decision) {
-        return Mono.defer(
-                () -> inTurn(reads, length, needsState, () -> apply(length, conditionalWrite(reads, decision))));
+        return Mono.defer(() -> {
+            if (needsState) {
+                joinEarly();
+            }
+            return inTurn(reads, length, needsState, () -> apply(length, conditionalWrite(reads, decision)));
+        });
     }
 
     private Mono<Void> apply(int length, Input.Update.Decision decision) {

@@ -49,6 +49,11 @@ record QuorumWriteGuard(WriteIngress delegate, QuorumView quorum) implements Wri
         return delegate.inTurn(scope, write);
     }
 
+    @Override
+    public void joinEarly() {
+        delegate.joinEarly();
+    }
+
     private Mono<Void> guarded(String store, Supplier<Mono<Void>> write) {
         try {
             check(store);
