@@ -1,9 +1,11 @@
 package dev.grapevine.protocol;
 
 import dev.grapevine.crdt.DotSet;
+import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.internal.Durations;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
+import dev.grapevine.protocol.jobs.JobFormat;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
@@ -11,8 +13,10 @@ import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
+import dev.grapevine.protocol.stores.replica.HorizonTable;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +33,10 @@ final class LeaveCoordinator {
 
     /** How long a member with links waits for the others, which may be gone for good. Outlasts one dial timeout. */
     private static final long REDIAL_NANOS = 6_000_000_000L;
+
+    /** These stores are handed over, but hold nothing that the application wrote. */
+    private static final Set<String> BOOKKEEPING =
+            Set.of(HorizonTable.STORE, "grapevine.leases", "grapevine.schedules");
 
     /** The other cores of the node. */
     interface Cluster {
@@ -90,7 +98,7 @@ final class LeaveCoordinator {
         endRound();
         stores.flushWrites();
         target = stores.snapshot();
-        transferred += stores.leftBehind(target, cluster::stays);
+        transferred += leftBehind(target);
         since = now.nanos();
         limit = Durations.toNanos(timeout, maxNanos);
         nextPoll = since;
@@ -165,8 +173,27 @@ final class LeaveCoordinator {
                         || received.frames().stream().anyMatch(AntiEntropyFrame.StoreDigest.class::isInstance));
     }
 
+    /** Counts the application's changes that only this member holds. Of the job store, only unfinished jobs can be lost. */
+    private long leftBehind(Map<String, DotSet> snapshot) {
+        long left = 0;
+        for (Map.Entry<String, DotSet> store : snapshot.entrySet()) {
+            String name = TypedValue.name(store.getKey());
+            long alone = BOOKKEEPING.contains(name) ? 0 : stores.leftBehind(Map.ofEntries(store), cluster::stays);
+            left += name.equals(JobFormat.STORE) ? countJobs(alone) : alone;
+        }
+        return left;
+    }
+
+    private long countJobs(long max) {
+        long jobs = 0;
+        for (var all = stores.entries(JobFormat.STORE).iterator(null); jobs < max && all.hasNext(); ) {
+            jobs += JobFormat.isJob(all.next().getKey()) ? 1 : 0;
+        }
+        return jobs;
+    }
+
     private long endRound() {
-        long left = target == null ? 0 : stores.leftBehind(target, cluster::stays);
+        long left = target == null ? 0 : leftBehind(target);
         transferred = Math.max(0, transferred - left);
         target = null;
         return left;

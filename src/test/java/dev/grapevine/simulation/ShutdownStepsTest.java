@@ -9,6 +9,7 @@ import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.runtime.support.StopHook;
+import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +17,8 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.test.StepVerifier;
 import reactor.util.context.Context;
 
 class ShutdownStepsTest {
@@ -101,6 +104,26 @@ class ShutdownStepsTest {
     }
 
     @Test
+    void theSummaryDoesNotCountTheRecordsOfLeasesAndCompletedJobs() {
+        time(exports.work(job -> node.leases(Replicas.all()).run("a", LIMIT, lease -> Mono.empty())));
+        time(exports.enqueue("a"));
+        cluster.advance(Duration.ofSeconds(1));
+        time(cluster.node(1).stop());
+        time(node.map("stock", Codecs.utf8()).put("a", "1"));
+
+        assertThat(summary()).endsWith("may be lost: 1 changes to maps and queues");
+    }
+
+    @Test
+    void theSummaryCountsTheJobsThatAPartitionedMemberTakesWithIt() {
+        cluster.partition(Set.of(0), Set.of(1));
+        exports.enqueue("a").and(exports.enqueue("b")).onErrorComplete().subscribe();
+        cluster.advance(Duration.ofMillis(100));
+
+        assertThat(summary()).endsWith("may be lost: 2 enqueued jobs, 2 changes to maps and queues");
+    }
+
+    @Test
     void theSummaryIncludesTheEventsThatAnIntegrationHasLost() {
         node.stop()
                 .contextWrite(Context.of(StopHook.class, new StopHook(Mono.empty(), () -> 39)))
@@ -139,6 +162,27 @@ class ShutdownStepsTest {
         cluster.advance(LIMIT);
 
         assertThat(runs).containsExactly("a");
+    }
+
+    @Test
+    void noTopicHandlerStartsAfterTheStop() {
+        List<String> started = new ArrayList<>();
+        Sinks.Empty<Void> finished = Sinks.empty();
+        Topic<String> orders = node.topic("orders", Codecs.utf8()).deliverOn(cluster.scheduler());
+        StepVerifier handling = StepVerifier.create(orders.handle(message -> {
+                    started.add(message.value());
+                    return finished.asMono();
+                }))
+                .expectComplete()
+                .verifyLater();
+        time(orders.publish("a").then(orders.publish("b")).then(orders.publish("c")));
+
+        assertThat(summary()).endsWith("may be lost: 3 messages not yet consumed");
+        finished.tryEmitEmpty();
+        cluster.advance(Duration.ofSeconds(1));
+
+        handling.verify(Duration.ofSeconds(1));
+        assertThat(started).containsExactly("a");
     }
 
     private void startStuckJob() {

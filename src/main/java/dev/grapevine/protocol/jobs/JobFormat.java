@@ -49,6 +49,10 @@ public final class JobFormat {
         return Bytes.wrap(put(key, owner).put(RELEASE).array());
     }
 
+    public static boolean isJob(Bytes key) {
+        return kind(key) == JOB;
+    }
+
     /** Returns the kind of a key, or -1 if this version does not know it. */
     static int kind(Bytes key) {
         if (key.length() < 3) {

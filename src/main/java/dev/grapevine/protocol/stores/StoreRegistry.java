@@ -24,7 +24,6 @@ import dev.grapevine.protocol.step.JournalEntry;
 import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.protocol.step.Time;
-import dev.grapevine.protocol.stores.replica.HorizonTable;
 import dev.grapevine.protocol.stores.replica.Journal;
 import dev.grapevine.protocol.stores.replica.LogBudget;
 import dev.grapevine.protocol.stores.replica.StoreReplica;
@@ -491,8 +490,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
             if (store != null
                     && !store.replica.isPresence()
                     && !applied.getKey().equals(Census.STORE)
-                    && (withEmpty
-                            || (store.replica.hasContent() && !applied.getKey().equals(HorizonTable.STORE)))) {
+                    && (withEmpty || store.replica.hasContent())) {
                 alone += store.sync.heldAlone(applied.getValue(), kind);
             }
         }

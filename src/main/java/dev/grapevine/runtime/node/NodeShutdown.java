@@ -30,7 +30,7 @@ import reactor.core.scheduler.Schedulers;
 
 /**
  * The steps of a shutdown: leave, drain, hand over and close. Each runs once, after those before it. They share one
- * deadline, whose clock stands still between two steps, while the application stops its other parts.
+ * deadline, whose clock is paused between two steps, while the application stops its other parts.
  */
 public final class NodeShutdown {
 
@@ -330,6 +330,7 @@ public final class NodeShutdown {
         summary.lost(calls.givenUpSends() - earlierDeadLetters, "sends that became dead letters");
         summary.lost(calls.unconsumedDeadLetters(), "dead letters not yet consumed");
         summary.lost(node.views().topics().unconsumed(), "messages not yet consumed");
+        node.acknowledgements().close();
         summary.lost(hook.lostEvents().getAsLong(), "shared events");
         String line = node.log().node() + ": stopped in " + elapsed() / 1_000_000 + " ms; " + summary;
         if (!summary.isClean()) {

@@ -18,6 +18,8 @@ public final class AcknowledgeTimeouts {
     /** The subscriptions that hold deliveries. The others have no deadline, and cost nothing per tick. */
     private final SnapshotSet<AcknowledgeSubscription<?>> watched = new SnapshotSet<>();
 
+    private volatile boolean isClosed;
+
     /**
      * Creates an instance without subscriptions.
      *
@@ -51,6 +53,15 @@ public final class AcknowledgeTimeouts {
     /** Counts a {@code handle} stream until it ends, which is after its last handler call. */
     <T> Flux<T> track(Flux<T> handling) {
         return handling.doFirst(handlers::incrementAndGet).doFinally(signal -> handlers.decrementAndGet());
+    }
+
+    /** Makes the {@code handle} streams skip their backlog, once the shutdown has reported it as lost. */
+    public void close() {
+        isClosed = true;
+    }
+
+    boolean isClosed() {
+        return isClosed;
     }
 
     public boolean isHandling() {

@@ -127,6 +127,9 @@ public interface BaseTopic<T> extends Topic<T> {
 
     @Override
     default Flux<Unhandled<T>> handle(Function<? super Message<T>, ? extends Publisher<?>> handler) {
-        return channel().acknowledgeTimeouts().track(Topic.super.handle(handler));
+        Objects.requireNonNull(handler, "handler");
+        AcknowledgeTimeouts handlers = channel().acknowledgeTimeouts();
+        return handlers.track(
+                Topic.super.handle(message -> handlers.isClosed() ? Mono.empty() : handler.apply(message)));
     }
 }
