@@ -71,6 +71,16 @@ class ShutdownStepsTest {
     }
 
     @Test
+    void workThatIsDrainedWithTheLeaveSharesTheDeadline() {
+        startStuckJob();
+        Duration leave =
+                time(node.leave().contextWrite(Context.of(StopHook.class, new StopHook(Mono.never(), () -> 0))));
+
+        assertThat(leave).isBetween(Duration.ofSeconds(20), Duration.ofSeconds(21));
+        assertThat(time(node.stop())).isLessThan(Duration.ofSeconds(1));
+    }
+
+    @Test
     void pendingSendsThatNeverEndStayWithinTheDeadline() {
         startStuckJob();
         Context hook = Context.of(StopHook.class, new StopHook(Mono.never(), () -> 0));

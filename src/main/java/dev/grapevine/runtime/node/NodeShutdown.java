@@ -81,8 +81,13 @@ public final class NodeShutdown {
         this.timeouts = node.config().shutdown();
     }
 
+    /** A hook's work is drained after the leave, in a step of its own. */
     public Mono<Void> leave() {
-        return ifBound(Mono.defer(() -> lifecycle.hasReached(Phase.JOINED) ? left : Mono.empty()));
+        Mono<Void> work = Mono.deferContextual(
+                        subscriber -> Mono.justOrEmpty(subscriber.<StopHook>getOrEmpty(StopHook.class)))
+                .flatMap(given -> step(
+                        () -> given.work().take(until(Cutoff.WORK, Duration.ofNanos(timeouts.drain())), eventLoop())));
+        return ifBound(Mono.defer(() -> lifecycle.hasReached(Phase.JOINED) ? left.then(work) : Mono.empty()));
     }
 
     public Mono<Void> drain() {

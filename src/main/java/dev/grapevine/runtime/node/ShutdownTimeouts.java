@@ -54,6 +54,11 @@ public record ShutdownTimeouts(long total, long drain) {
         return new ShutdownTimeouts(total, work);
     }
 
+    /** Returns the time that a deadline leaves for running work. */
+    public static Duration defaultDrain(Duration shutdown) {
+        return shutdown.minusNanos(reserve(nanos(shutdown)));
+    }
+
     long at(Cutoff cutoff) {
         return total - reserve(total) * cutoff.percent / 100;
     }

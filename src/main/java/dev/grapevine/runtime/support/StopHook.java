@@ -4,7 +4,7 @@ import java.util.function.LongSupplier;
 import reactor.core.publisher.Mono;
 
 /**
- * An integration's part in {@code stop()}, which finds it under this class in its subscriber's context.
+ * An integration's part in {@code leave()} or {@code stop()}, which finds it under this class in its subscriber's context.
  *
  * @param work is awaited within the deadline
  * @param lostEvents supplies a count for the summary

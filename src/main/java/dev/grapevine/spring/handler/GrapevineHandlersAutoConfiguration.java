@@ -4,6 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.replicated.Replicas;
+import dev.grapevine.runtime.node.ShutdownTimeouts;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.GrapevineJsonAutoConfiguration;
@@ -13,6 +14,7 @@ import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.ScheduledTasks;
 import dev.grapevine.spring.support.Waiter;
+import java.time.Duration;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -22,6 +24,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -109,7 +112,14 @@ public class GrapevineHandlersAutoConfiguration {
                 new HandlerScanner(context, grapevine, json.getIfAvailable()),
                 tasks,
                 waiter.getIfAvailable(() -> step -> step.blockOptional()),
-                properties.drainTimeout());
+                drainTimeout(properties, Binder.get(context.getEnvironment())));
+    }
+
+    private static Duration drainTimeout(GrapevineProperties properties, Binder binder) {
+        return binder.bind("grapevine.drain-timeout", Duration.class)
+                .orElseGet(() -> binder.bind("grapevine.shutdown-timeout", Duration.class)
+                        .map(ShutdownTimeouts::defaultDrain)
+                        .orElse(properties.drainTimeout()));
     }
 
     /** Starts before the node joins, since a member may give up jobs as soon as it is ready. */

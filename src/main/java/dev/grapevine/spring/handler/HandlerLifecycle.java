@@ -2,6 +2,7 @@ package dev.grapevine.spring.handler;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.request.Serving;
+import dev.grapevine.runtime.support.StopHook;
 import dev.grapevine.spring.handler.HandlerScanner.Handler;
 import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.ScheduledTasks;
@@ -111,14 +112,30 @@ final class HandlerLifecycle
     public void stop() {
         running = false;
         if (context.getBeanNamesForType(Grapevine.class).length == 0) {
-            List<Mono<Void>> drained =
-                    registrations.stream().map(Serving::drain).toList();
-            Waiter.awaitAtMost(Mono.when(drained), drainTimeout);
+            drain();
             registrations.forEach(Serving::dispose);
             listening.forEach(Disposable::dispose);
             tasks.stop();
         }
         registrations.clear();
+    }
+
+    /** A closing parent closes its children first, so their drain is a part of the node's shutdown. */
+    private void drain() {
+        Mono<Void> drained =
+                Mono.when(registrations.stream().map(Serving::drain).toList());
+        if (!registrations.isEmpty() && isNodeClosing(context)) {
+            StopHook hook = new StopHook(drained, () -> 0);
+            waiter.await(grapevine.leave().contextWrite(subscriber -> subscriber.put(StopHook.class, hook)));
+        } else {
+            Waiter.awaitAtMost(drained, drainTimeout);
+        }
+    }
+
+    private static boolean isNodeClosing(ConfigurableApplicationContext child) {
+        return child.getParent() instanceof ConfigurableApplicationContext parent
+                && parent.isActive()
+                && (parent.getBeanNamesForType(Grapevine.class).length > 0 ? parent.isClosed() : isNodeClosing(parent));
     }
 
     @Override

@@ -22,6 +22,8 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.WebApplicationType;
@@ -150,6 +152,35 @@ class HandlerLifecycleTest {
                 .verify(SOON);
         assertThat(bakery.journal).containsExactly("baked rye", "destroyed");
         assertThat(parent.getBean(Grapevine.class).currentState()).isEqualTo(JoinState.ALONE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aChildContextsDrainKeepsToTheShutdownTimeout(boolean closesParent) {
+        String timeout = "grapevine.shutdown-timeout=1s";
+        ConfigurableApplicationContext parent = start(application().properties(timeout));
+        ConfigurableApplicationContext child =
+                start(application(Bakery.class).properties(timeout).parent(parent));
+        loaves(parent).send("rye").onErrorComplete().subscribe();
+        Mono.fromFuture(child.getBean(Bakery.class).baking).block(SOON);
+
+        assertThat(CompletableFuture.runAsync((closesParent ? parent : child)::close))
+                .succeedsWithin(Duration.ofSeconds(10));
+    }
+
+    @Test
+    void theNodeOfAClosingParentLeavesBeforeItsChildDrains() {
+        ConfigurableApplicationContext parent = start(application());
+        Bakery bakery = start(application(Bakery.class).parent(parent)).getBean(Bakery.class);
+        Flux<JoinState> states = parent.getBean(Grapevine.class).joinState();
+        loaves(parent).enqueue("rye").then(Mono.fromFuture(bakery.baking)).block(SOON);
+
+        CompletableFuture<Void> closed = CompletableFuture.runAsync(parent::close);
+        states.any(JoinState.LEFT::equals).block(Duration.ofSeconds(10));
+        bakery.oven.countDown();
+
+        assertThat(closed).succeedsWithin(SOON);
+        assertThat(bakery.journal).containsExactly("baked rye", "destroyed");
     }
 
     /** Closes a context on another thread, and returns once its last phase has begun. */
