@@ -135,7 +135,8 @@ public final class GrapevineBuilder {
     /**
      * Sets the address that peers use to connect to this member.
      *
-     * <p>The default is the bound address or, if that is a wildcard, the first routable address of this machine.
+     * <p>The default is the bound address or, if that is a wildcard, the address from which this machine reaches its
+     * seeds, or else that of its default route.
      *
      * @param address {@code host:port}, or {@code host} for the bound port
      * @return this builder

@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.sql.Timestamp;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +54,11 @@ public final class JdbcSeedRegistry implements SeedRegistry {
     @Override
     public Mono<Map<String, Duration>> register(String cluster, Address self) {
         return table.register(cluster, self);
+    }
+
+    @Override
+    public Mono<Map<String, Instant>> entries(String cluster) {
+        return table.entries(cluster);
     }
 
     @Override

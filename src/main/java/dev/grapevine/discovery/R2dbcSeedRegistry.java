@@ -5,11 +5,15 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Statement;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
 import java.time.temporal.Temporal;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -51,6 +55,11 @@ public final class R2dbcSeedRegistry implements SeedRegistry {
     }
 
     @Override
+    public Mono<Map<String, Instant>> entries(String cluster) {
+        return table.entries(cluster);
+    }
+
+    @Override
     public Mono<Void> remove(String cluster, Address address) {
         return table.remove(cluster, address);
     }
@@ -78,10 +87,18 @@ public final class R2dbcSeedRegistry implements SeedRegistry {
             statement.bind(i, parameters.get(i));
         }
         return Flux.from(statement.execute())
-                .concatMap(result -> result.map((row, columns) ->
-                        new SeedTable.Row(row.get(0, String.class), row.get(1) instanceof Temporal time ? time : null)))
+                .concatMap(result ->
+                        result.map((row, columns) -> new SeedTable.Row(row.get(0, String.class), instant(row.get(1)))))
                 .take(SeedTable.MAX_ROWS)
                 .collectList();
+    }
+
+    /** Any offset suits a column without a time zone, because only differences matter. */
+    private static @Nullable Instant instant(@Nullable Object column) {
+        if (column instanceof LocalDateTime time) {
+            return time.toInstant(ZoneOffset.UTC);
+        }
+        return column instanceof Temporal time ? Instant.from(time) : null;
     }
 
     /** R2DBC leaves the syntax of bind markers to the driver. */

@@ -2,6 +2,7 @@ package dev.grapevine.discovery;
 
 import dev.grapevine.membership.Address;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import reactor.core.publisher.Mono;
 
@@ -29,6 +30,19 @@ public interface SeedRegistry {
      * @return the time since each entry was renewed, by its address as {@code host:port}; includes the member's own
      */
     Mono<Map<String, Duration>> register(String cluster, Address self);
+
+    /**
+     * Reads the entries of a cluster without changing any. A starting node uses them to select among its network
+     * interfaces, and to detect that another instance renews the entry with its address. It does neither by default.
+     *
+     * @param cluster the cluster name
+     * @return the time at which each entry was last renewed, by its address as {@code host:port}, or an empty
+     *     {@code Mono} if that is not supported. The times are compared only with each other. They must reflect every
+     *     completed registration, have a resolution of a second or finer, and not change between renewals
+     */
+    default Mono<Map<String, Instant>> entries(String cluster) {
+        return Mono.empty();
+    }
 
     /**
      * Removes an entry, if it exists.

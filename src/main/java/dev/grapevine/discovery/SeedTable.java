@@ -2,7 +2,7 @@ package dev.grapevine.discovery;
 
 import dev.grapevine.membership.Address;
 import java.time.Duration;
-import java.time.temporal.Temporal;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -29,7 +29,7 @@ final class SeedTable {
     }
 
     /** A column is null if a table that differs from the schema allows that. */
-    record Row(@Nullable String address, @Nullable Temporal lastSeen) {}
+    record Row(@Nullable String address, @Nullable Instant lastSeen) {}
 
     private final String name;
     private final Database database;
@@ -46,11 +46,7 @@ final class SeedTable {
     /** Update counts are not used: MySQL reports 0 for a row that already has the value. */
     Mono<Map<String, Duration>> register(String cluster, Address self) {
         String address = self.toString();
-        Mono<Map<String, Duration>> read = execute(
-                        "SELECT address, last_seen FROM %s WHERE cluster_name = ? AND last_seen IS NOT NULL"
-                                + " ORDER BY last_seen DESC",
-                        cluster)
-                .mapNotNull(rows -> ages(rows, address));
+        Mono<Map<String, Duration>> read = entries(cluster).mapNotNull(times -> ages(times, address));
         Mono<?> update = execute(
                 "UPDATE %s SET last_seen = CURRENT_TIMESTAMP WHERE cluster_name = ? AND address = ?", cluster, address);
         Mono<?> insert = execute(
@@ -59,6 +55,14 @@ final class SeedTable {
                 .switchIfEmpty(insert.then(read))
                 .switchIfEmpty(Mono.error(() -> new IllegalStateException(
                         "The table " + name + " does not show the row that was just written; do not use a replica")));
+    }
+
+    Mono<Map<String, Instant>> entries(String cluster) {
+        return execute(
+                        "SELECT address, last_seen FROM %s WHERE cluster_name = ? AND last_seen IS NOT NULL"
+                                + " ORDER BY last_seen DESC",
+                        cluster)
+                .map(SeedTable::times);
     }
 
     Mono<Void> remove(String cluster, Address address) {
@@ -75,15 +79,19 @@ final class SeedTable {
                         error));
     }
 
-    /** Returns null if the member's own row is missing. */
-    private static @Nullable Map<String, Duration> ages(List<Row> rows, String self) {
-        Map<String, Temporal> times = new TreeMap<>();
+    private static Map<String, Instant> times(List<Row> rows) {
+        Map<String, Instant> times = new TreeMap<>();
         for (Row row : rows) {
             if (row.address() != null && row.lastSeen() != null) {
                 times.putIfAbsent(row.address(), row.lastSeen());
             }
         }
-        Temporal now = times.get(self);
+        return times;
+    }
+
+    /** Returns null if the member's own row is missing. */
+    private static @Nullable Map<String, Duration> ages(Map<String, Instant> times, String self) {
+        Instant now = times.get(self);
         if (now == null) {
             return null;
         }

@@ -17,6 +17,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -104,6 +105,43 @@ abstract class DatabaseContract {
 
         assertThat(ages).containsEntry(A.toString(), Duration.ZERO);
         assertThat(ages.get(B.toString())).isBetween(Duration.ofMinutes(60), Duration.ofMinutes(65));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void theTimeOfARowChangesWithARenewalButNotWithARead(Api api) {
+        SeedRegistry registry = registry(api);
+        for (String type : List.of("TIMESTAMP WITH TIME ZONE", "TIMESTAMP")) {
+            execute("ALTER TABLE grapevine_seeds ALTER COLUMN last_seen SET DATA TYPE " + type);
+            register(registry, A);
+            execute("UPDATE grapevine_seeds SET last_seen = last_seen - INTERVAL '1' HOUR");
+            Map<String, Instant> before = registry.entries("orders").block(PATIENCE);
+
+            assertThat(registry.entries("orders").block(PATIENCE)).isEqualTo(before);
+            register(registry, A);
+            assertThat(registry.entries("orders").block(PATIENCE))
+                    .containsOnlyKeys(A.toString())
+                    .isNotEqualTo(before);
+        }
+    }
+
+    /** The other instance only renews its row, as one of 0.4.0 does. */
+    @ParameterizedTest
+    @EnumSource
+    void aNodeReportsAnInstanceThatRenewsTheRowOfItsAddressAndLeavesThatRow(Api api) {
+        Grapevine node = node(api);
+        node.bind().block(PATIENCE);
+        Address shared = node.self().address();
+        register(registry(api), shared);
+
+        node.join().block(PATIENCE);
+        Await.until("the duplicate is reported", () -> {
+            execute("UPDATE grapevine_seeds SET last_seen = CURRENT_TIMESTAMP");
+            return node.initialSync().refusals().toString().contains("grapevine.advertise");
+        });
+
+        node.stop().block(PATIENCE);
+        assertThat(addresses()).containsExactly(shared.toString());
     }
 
     @ParameterizedTest

@@ -3,6 +3,8 @@ package dev.grapevine.discovery;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.grapevine.Await;
+import dev.grapevine.runtime.link.Registration;
 import io.r2dbc.h2.H2ConnectionConfiguration;
 import io.r2dbc.h2.H2ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactory;
@@ -28,6 +30,15 @@ class H2SeedsTest extends DatabaseContract {
     ConnectionFactory connectionFactory() {
         return new H2ConnectionFactory(
                 H2ConnectionConfiguration.builder().url(DATABASE).build());
+    }
+
+    @Test
+    void expiredAndMalformedRowsDoNotSelectAnInterface() {
+        execute("INSERT INTO grapevine_seeds VALUES ('orders', 'old:1', CURRENT_TIMESTAMP - INTERVAL '1' HOUR),"
+                + " ('orders', 'srv:name', CURRENT_TIMESTAMP), ('orders', 'new:1', CURRENT_TIMESTAMP)");
+
+        assertThat(Registration.peek(registry(Api.JDBC), "orders").block(Await.PATIENCE))
+                .containsExactly("new:1");
     }
 
     @Test

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.grapevine.Grapevine;
+import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.LogLines;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.discovery.SeedRegistry;
 import dev.grapevine.membership.Address;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.link.Registration;
@@ -19,10 +21,13 @@ import dev.grapevine.simulation.network.SimulatedTransport;
 import dev.grapevine.transport.LinkLimits;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -40,6 +45,7 @@ import reactor.core.scheduler.Scheduler;
 class SeedRegistryTest {
 
     private static final Logger LOG = (Logger) LoggerFactory.getLogger(Registration.class);
+    private static final String SHARED = "172.17.0.2:7946";
     private static final Duration SECOND = Duration.ofSeconds(1);
     private static final Duration MINUTE = Duration.ofMinutes(1);
 
@@ -47,6 +53,7 @@ class SeedRegistryTest {
             new SimulationContext(1, "run the test again", LinkLimits.DEFAULT, FrameCarrier.encoding());
     private final Map<String, Long> renewedAt = new TreeMap<>();
     private final List<Connection> connections = new ArrayList<>();
+    private ChronoUnit resolution = ChronoUnit.NANOS;
 
     enum State {
         UP,
@@ -203,6 +210,117 @@ class SeedRegistryTest {
         assertThat(lines).hasSize(2).last().asString().endsWith("available again");
     }
 
+    /** MySQL stores whole seconds. */
+    @ParameterizedTest
+    @EnumSource(names = {"NANOS", "SECONDS"})
+    void aSecondInstanceWithTheSameAddressStaysUnreadyUntilTheFirstHasStopped(ChronoUnit unit) {
+        resolution = unit;
+        Grapevine first = startAt(SHARED);
+        pass(MINUTE);
+        Grapevine second = startAt(SHARED);
+
+        assertThat(isReadyWithin(second, Duration.ofMinutes(10))).isFalse();
+        assertThat(second.initialSync().refusals()).singleElement().asString().contains(SHARED, "grapevine.advertise");
+
+        first.stop().subscribe();
+        assertThat(isReadyWithin(second, Duration.ofSeconds(15))).isTrue();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"NANOS", "SECONDS"})
+    void ofInstancesThatStartTogetherWithTheSameAddressOneBecomesReady(ChronoUnit unit) {
+        resolution = unit;
+        for (int millis : new int[] {0, 1, 300, 4_900}) {
+            Grapevine first = startAt(SHARED);
+            pass(Duration.ofMillis(millis));
+            List<Grapevine> nodes = List.of(first, startAt(SHARED), startAt(SHARED));
+            pass(Duration.ofMinutes(2));
+
+            assertThat(nodes)
+                    .as("%d ms apart", millis)
+                    .filteredOn(SeedRegistryTest::isReady)
+                    .hasSize(1);
+            nodes.forEach(node -> node.stop().subscribe());
+            pass(MINUTE);
+        }
+    }
+
+    @Test
+    void aDuplicateThatStopsLeavesTheEntryToItsOwner() {
+        startAt(SHARED);
+        pass(MINUTE);
+        Grapevine second = startAt(SHARED);
+        pass(SECOND);
+
+        second.stop().subscribe();
+
+        assertThat(context.runUntil(renewedAt::isEmpty, MINUTE)).isFalse();
+    }
+
+    /** On the second host, the shared address leads to the duplicate, which its neighbour takes for the owner. */
+    @Test
+    void aDuplicateFormsNoSecondClusterWithANeighbourOnItsHost() {
+        renewedAt.put("node-0:7946", now());
+        List<Grapevine> nodes = List.of(start(State.UP), start(State.UP));
+
+        for (int round = 0; round < 18; round++) {
+            pass(Duration.ofSeconds(10));
+            renewedAt.put(address(0), now());
+        }
+
+        assertThat(nodes).allMatch(node -> size(node) == 2).noneMatch(SeedRegistryTest::isReady);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void nodesThatRestartAtTheirAddressesAfterAKillAreNoDuplicates(int count) {
+        List<Grapevine> nodes = new ArrayList<>();
+        for (int host = 0; host < count; host++) {
+            renewedAt.put("node-" + host + ":7946", now() - SECOND.toNanos());
+            nodes.add(start(State.UP));
+        }
+
+        assertThat(context.runUntil(() -> nodes.stream().anyMatch(SeedRegistryTest::isRefused), Duration.ofSeconds(22)))
+                .isFalse();
+
+        assertThat(renewedAt).hasSize(count);
+        assertThat(nodes).allMatch(node -> node.initialSync().stage() == InitialSync.Stage.COMPLETE);
+    }
+
+    @Test
+    void aNodeThatRestartsAtItsAddressDoesNotWaitIfItFindsAReadyPeer() {
+        startCluster();
+        renewedAt.put("node-2:7946", now() - SECOND.toNanos());
+        Grapevine restarted = start(State.UP);
+
+        assertThat(isReadyWithin(restarted, SECOND)).isTrue();
+
+        restarted.stop().subscribe();
+        pass(Duration.ofSeconds(5));
+        assertThat(renewedAt).containsOnlyKeys(address(0), address(1));
+    }
+
+    @Test
+    void aWriteThatTimedOutButWasAppliedIsNoDuplicate() {
+        Grapevine node = start(State.UP);
+        pass(SECOND);
+        connections.get(0).state = State.HANGING;
+        pass(SECOND);
+        renewedAt.put(address(0), now());
+        connections.get(0).state = State.UP;
+
+        assertThat(context.runUntil(() -> isRefused(node), MINUTE)).isFalse();
+        assertThat(isReady(node)).isTrue();
+    }
+
+    private Grapevine startAt(String address) {
+        return start(State.UP, builder -> builder.advertise(address));
+    }
+
+    private static boolean isRefused(Grapevine node) {
+        return !node.initialSync().refusals().isEmpty();
+    }
+
     private List<Grapevine> startCluster() {
         List<Grapevine> nodes = List.of(start(State.UP), start(State.UP));
         nodes.forEach(node -> assertThat(isReadyWithin(node, MINUTE)).isTrue());
@@ -219,12 +337,16 @@ class SeedRegistryTest {
 
     /** The timeout of the initial sync is shorter than that of a registration, and must not end the wait for it. */
     private Grapevine start(State state) {
+        return start(state, builder -> builder);
+    }
+
+    private Grapevine start(State state, UnaryOperator<GrapevineBuilder> options) {
         SimulatedHost host = context.addHost();
         Scheduler users = host.process().parallel();
         String address = host.address().toString();
         Connection connection = new Connection(state);
         connections.add(connection);
-        Grapevine node = Grapevine.builder("test")
+        Grapevine node = options.apply(Grapevine.builder("test"))
                 .bind(address)
                 .seedRegistry(connection)
                 .settings(all -> state == State.UP
@@ -287,6 +409,16 @@ class SeedRegistryTest {
                 Map<String, Duration> ages = new TreeMap<>();
                 renewedAt.forEach((address, time) -> ages.put(address, Duration.ofNanos(now() - time)));
                 return ages;
+            }));
+        }
+
+        @Override
+        public Mono<Map<String, Instant>> entries(String cluster) {
+            return ifUp(Mono.fromSupplier(() -> {
+                Map<String, Instant> times = new TreeMap<>();
+                renewedAt.forEach((address, time) ->
+                        times.put(address, Instant.EPOCH.plusNanos(time).truncatedTo(resolution)));
+                return times;
             }));
         }
 

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,6 +73,7 @@ public final class OverlayCore {
     private boolean seedsIncomplete;
     private boolean seedsCached;
     private boolean seedsInconclusive;
+    private @Nullable String addressConflict;
     private boolean awaitsStarting;
 
     /** Frozen on leaving: giving up the search does not show that there is no cluster. */
@@ -123,6 +125,7 @@ public final class OverlayCore {
         if (dialling && !view.hasLeft()) {
             seedsAwaited = false;
             seedsInconclusive = seeds.inconclusive();
+            addressConflict = seeds.conflict();
             nothingNamed = seeds.seeds().isEmpty() && seeds.incomplete();
             seedsIncomplete = seeds.incomplete();
             seedsCached = seeds.cached();
@@ -333,8 +336,8 @@ public final class OverlayCore {
             return abandoned;
         }
         List<DialTarget> unreached = targets.select(this::isUnreached);
-        List<String> refusals = unreached.stream()
-                .map(target -> target.refusal)
+        List<String> refusals = Stream.concat(
+                        Stream.ofNullable(addressConflict), unreached.stream().map(target -> target.refusal))
                 .filter(Objects::nonNull)
                 .toList();
         boolean loading =

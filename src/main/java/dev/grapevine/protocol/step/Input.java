@@ -84,6 +84,7 @@ public sealed interface Input {
      * @param incomplete whether a lookup failed or returned nothing
      * @param cached whether a name has had only one attempt, because a cache has answered all retries
      * @param inconclusive whether a registry has yet to show which members are running
+     * @param conflict describes that another instance has registered this node's address; otherwise null
      */
     record Seeds(
             List<Address> seeds,
@@ -91,12 +92,13 @@ public sealed interface Input {
             List<Address> outdated,
             boolean incomplete,
             boolean cached,
-            boolean inconclusive)
+            boolean inconclusive,
+            @Nullable String conflict)
             implements OfLink {
 
         /** Creates a list of fixed addresses. */
         public Seeds(List<Address> seeds) {
-            this(seeds, seeds, List.of(), seeds.isEmpty(), false, false);
+            this(seeds, seeds, List.of(), seeds.isEmpty(), false, false, null);
         }
     }
 

@@ -216,6 +216,7 @@ final class InitialSyncTracker {
         filling = next;
         unmet = progress.unmet;
         boolean behind = hasReadyPeer()
+                || cluster.search.inconclusive()
                 || !lost.isEmpty()
                 || (unmet.contains(DATA) && sources().anyMatch(peer -> peer.list == null && peer.isQuiet(now)));
         flags = new Flags(unmet.contains(ACCEPTED) && !cluster.search.refusals().isEmpty(), behind && !hasData());

@@ -5,12 +5,15 @@ import dev.grapevine.discovery.SeedRegistry;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.membership.Address;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +29,8 @@ import reactor.core.scheduler.Scheduler;
  * <p>Expired entries are never dialled: their addresses may now belong to another deployment, or come from a copy of
  * its database. But after an outage of the registry, the entries of running members have expired too. So the node
  * neither removes them nor concludes that it is alone until their owners have had the time to renew them.
- * Nor is it alone while an entry is being renewed by a member that it cannot reach.
+ * Nor is it alone while an entry is being renewed by a member that it cannot reach, or while its own may be
+ * that of another instance ({@link AddressClaim}).
  */
 public final class Registration {
 
@@ -36,7 +40,7 @@ public final class Registration {
     private static final Duration TIMEOUT = Duration.ofSeconds(SeedProvider.PATIENCE_SECONDS);
 
     /** Longer than the interval between two lookups of a running member. */
-    private static final long RENEWAL_NANOS = Duration.ofSeconds(15).toNanos();
+    static final long RENEWAL_NANOS = Duration.ofSeconds(15).toNanos();
 
     private static final long WARNING_NANOS = Duration.ofMinutes(1).toNanos();
     private static final int REMOVALS_PER_ROUND = 32;
@@ -48,6 +52,8 @@ public final class Registration {
     private final Scheduler eventLoop;
     private final Scheduler thread;
     private final Predicate<Address> isMember;
+    private final BooleanSupplier isReady;
+    private final AddressClaim claim = new AddressClaim();
 
     private List<String> addresses = List.of();
     private List<String> malformed = List.of();
@@ -74,7 +80,9 @@ public final class Registration {
             String node,
             Scheduler eventLoop,
             Scheduler thread,
-            Predicate<Address> isMember) {
+            Predicate<Address> isMember,
+            BooleanSupplier isReady) {
+        this.isReady = isReady;
         this.isMember = isMember;
         this.registry = registry;
         this.cluster = cluster;
@@ -82,6 +90,21 @@ public final class Registration {
         this.node = node;
         this.eventLoop = eventLoop;
         this.thread = thread;
+    }
+
+    /** Reads the addresses that were current at the latest registration, for a node that has none of its own yet. */
+    public static Mono<List<String>> peek(SeedRegistry registry, String cluster) {
+        return Mono.defer(() -> registry.entries(cluster))
+                .filter(times -> !times.isEmpty())
+                .map(times -> {
+                    List<String> current = new ArrayList<>();
+                    ages(times, Collections.max(times.values())).forEach((text, age) -> {
+                        if (age.compareTo(MAX_AGE) <= 0 && parse(text) != null) {
+                            current.add(text);
+                        }
+                    });
+                    return current;
+                });
     }
 
     /** Returns the addresses of the last successful read. */
@@ -106,16 +129,27 @@ public final class Registration {
                     "instances are registered and running, but not reachable; a starting node stays unready meanwhile",
                     unreached.toString());
         }
-        return !isAvailable() || awaitsRenewals || !unreached.isEmpty();
+        return !isAvailable() || awaitsRenewals || !unreached.isEmpty() || claim.isContested();
+    }
+
+    /** Returns why the node must not start a cluster, or null. */
+    @Nullable String conflict() {
+        return claim.isDuplicate() && !isReady.getAsBoolean()
+                ? "Another running instance has registered the same address, " + self + ". Set advertise"
+                        + " (grapevine.advertise) on each instance to an address at which the others reach it"
+                : null;
     }
 
     /** Renews the entry and reads the others. Always completes. */
     Mono<Void> renew() {
         hasBegun = true;
-        return call(() -> registry.register(cluster, self).single())
+        Mono<Map<String, Duration>> register =
+                call(() -> registry.register(cluster, self).single());
+        return (isReady.getAsBoolean() ? register : unlessContested(register))
                 .map(this::accept)
                 .doOnError(error -> {
                     availableSince = null;
+                    claim.wrote(null);
                     isOutageLogged |= warn(
                             "the seed registry is unavailable; a starting node stays unready meanwhile",
                             describe(error));
@@ -123,6 +157,29 @@ public final class Registration {
                 .onErrorComplete()
                 .filter(expired -> !expired.isEmpty())
                 .flatMap(this::remove);
+    }
+
+    private Mono<Map<String, Duration>> unlessContested(Mono<Map<String, Duration>> register) {
+        Mono<Map<String, Instant>> read = call(() -> registry.entries(cluster));
+        return read.flatMap(times -> {
+                    Instant own = times.get(self.toString());
+                    boolean wasDuplicate = claim.isDuplicate();
+                    boolean mayRenew = claim.mayRenew(own, eventLoop.now(TimeUnit.NANOSECONDS));
+                    if (!wasDuplicate && conflict() != null) {
+                        log.error("{}: {}", node, conflict());
+                    }
+                    return mayRenew || own == null
+                            ? register.delayUntil(
+                                    ages -> read.doOnNext(after -> claim.wrote(after.get(self.toString()))))
+                            : Mono.just(ages(times, own));
+                })
+                .switchIfEmpty(register);
+    }
+
+    private static Map<String, Duration> ages(Map<String, Instant> times, Instant now) {
+        Map<String, Duration> ages = new TreeMap<>();
+        times.forEach((address, renewed) -> ages.put(address, Duration.between(renewed, now)));
+        return ages;
     }
 
     /** Returns the entries to remove. */
@@ -189,9 +246,11 @@ public final class Registration {
                 .then();
     }
 
-    /** Removes the node's entry. Subscribe after the renewals have ended. Always completes. */
+    /** Removes the node's entry, unless it may be another's. Subscribe after the renewals have ended. Always completes. */
     public Mono<Void> end() {
-        return Mono.defer(() -> hasBegun ? call(() -> registry.remove(cluster, self)) : Mono.empty())
+        return Mono.defer(() -> hasBegun && (isReady.getAsBoolean() || !claim.isContested())
+                        ? call(() -> registry.remove(cluster, self))
+                        : Mono.empty())
                 .doOnError(error -> log.warn(
                         "{}: failed to remove this member from the seed registry, where it expires in a minute: {}",
                         node,

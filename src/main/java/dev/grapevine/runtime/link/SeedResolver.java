@@ -37,7 +37,7 @@ public final class SeedResolver {
     /** The hosts of a service are resolved concurrently, so that one slow lookup does not delay all others. */
     private static final int LOOKUP_CONCURRENCY = 16;
 
-    private static final Pattern LITERAL = Pattern.compile("[0-9.]+|.*:.*");
+    static final Pattern LITERAL = Pattern.compile("[0-9.]+|.*:.*");
 
     private static final String PROVIDER = "the seed provider";
 
@@ -105,12 +105,35 @@ public final class SeedResolver {
         this.names = new NameRetries(transport);
     }
 
+    /**
+     * Resolves the seeds of several sources once, and emits the addresses that are found within the timeout. Failures
+     * are left to the lookups after the join, which log and retry them.
+     */
+    public static Mono<List<Address>> resolveOnce(
+            List<Mono<List<String>>> sources, int defaultPort, Transport transport) {
+        return Flux.fromIterable(sources)
+                .flatMap(Mono::onErrorComplete)
+                .publishOn(transport.scheduler())
+                .flatMapIterable(seeds -> seeds)
+                .flatMap(text -> Mono.fromSupplier(() -> Seed.parse(text, defaultPort))
+                        .flatMap(seed -> seed instanceof Seed.Service service
+                                ? transport.resolveService(service.name())
+                                : Mono.just(List.of(((Seed.Host) seed).address())))
+                        .onErrorComplete())
+                .flatMapIterable(hosts -> hosts)
+                .flatMap(host -> transport.resolve(host).onErrorComplete(), LOOKUP_CONCURRENCY)
+                .flatMapIterable(addresses -> addresses)
+                .take(MAX_ADDRESSES)
+                .take(TIMEOUT, transport.scheduler())
+                .collectList();
+    }
+
     /** Returns the seed addresses, emitted whenever they change. Never completes. */
     public Flux<Input.Seeds> changes() {
         // The first registration may take longer than the timeout of the initial sync.
         Mono<Input.Seeds> unread = registration == null
                 ? Mono.empty()
-                : Mono.just(new Input.Seeds(List.of(), List.of(), List.of(), false, false, true))
+                : Mono.just(new Input.Seeds(List.of(), List.of(), List.of(), false, false, true, null))
                         .publishOn(transport.scheduler());
         return unread.concatWith(Mono.defer(this::lookUp)
                         .repeatWhen(
@@ -175,7 +198,8 @@ public final class SeedResolver {
                         .toList(),
                 incomplete,
                 names.endRound(),
-                registration != null && phase.get() != Phase.READY && registration.isInconclusive());
+                registration != null && phase.get() != Phase.READY && registration.isInconclusive(),
+                registration == null ? null : registration.conflict());
     }
 
     /** Queries the provider. If it fails, its last result stays in use. */

@@ -3,7 +3,6 @@ package dev.grapevine.runtime.node;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
-import dev.grapevine.runtime.link.LocalAddresses;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -35,9 +34,8 @@ public final class LocalMember {
                 epoch != null ? epoch : config.environment().wallMillis().getAsLong());
     }
 
-    /** Creates the member from the bound address. The caller holds the lock of {@link NodeStatus}. */
-    void describe(Origin origin, Address bound) {
-        Address address = LocalAddresses.reachable(bound, config.advertise());
+    /** Creates the member with the address that it advertises. The caller holds the lock of {@link NodeStatus}. */
+    void describe(Origin origin, Address address) {
         String name = config.name();
         self = new Member(origin, name != null ? name : address.toString(), address, config.zone(), initialMetadata);
     }

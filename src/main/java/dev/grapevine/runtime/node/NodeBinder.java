@@ -1,6 +1,8 @@
 package dev.grapevine.runtime.node;
 
+import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.discovery.SeedRegistry;
+import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Input;
@@ -8,6 +10,7 @@ import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.call.JobStore;
 import dev.grapevine.runtime.ingress.AdmissionController;
+import dev.grapevine.runtime.link.AddressSelector;
 import dev.grapevine.runtime.link.PeerLinks;
 import dev.grapevine.runtime.link.Registration;
 import dev.grapevine.runtime.link.SeedResolver;
@@ -16,6 +19,7 @@ import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.transport.Endpoint;
 import dev.grapevine.transport.Transport;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +36,7 @@ public final class NodeBinder {
     private final NodeStatus status;
     private final LocalMember self;
     private final NodeShutdown shutdown;
+    private final AddressSelector addresses = new AddressSelector();
 
     public NodeBinder(NodeComponents node, NodeShutdown shutdown) {
         this.node = node;
@@ -55,8 +60,11 @@ public final class NodeBinder {
                 .bind(config.bind(), node.handshake())
                 .publishOn(transport.scheduler())
                 .flatMap(endpoint -> checkTls(endpoint)
-                        .then(node.storage().load(transport.scheduler(), self::newOrigin, status::isLeaving))
-                        .then(Mono.fromCallable(() -> begin(transport, endpoint)))
+                        .then(Mono.defer(
+                                () -> addresses.select(endpoint.address(), config.advertise(), firstSeeds(transport))))
+                        .flatMap(address -> node.storage()
+                                .load(transport.scheduler(), self::newOrigin, status::isLeaving)
+                                .then(Mono.fromCallable(() -> begin(transport, endpoint, address))))
                         .onErrorResume(error -> endpoint.close().then(Mono.error(error))))
                 .onErrorResume(error -> node.storage()
                         .close(
@@ -76,7 +84,18 @@ public final class NodeBinder {
                 : Mono.empty();
     }
 
-    private BoundResources begin(Transport transport, Endpoint endpoint) {
+    private Mono<List<Address>> firstSeeds(Transport transport) {
+        Mono<List<String>> provided = Mono.justOrEmpty(config.seedProvider()).flatMap(SeedProvider::seeds);
+        Mono<List<String>> registered = Mono.justOrEmpty(config.seedRegistry())
+                .flatMap(registry -> Mono.using(
+                        this::registryThread,
+                        thread -> Registration.peek(registry, config.cluster()).subscribeOn(thread),
+                        thread -> thread.schedule(thread::dispose)));
+        return SeedResolver.resolveOnce(
+                List.of(Mono.just(config.seeds()), provided, registered), config.defaultPort(), transport);
+    }
+
+    private BoundResources begin(Transport transport, Endpoint endpoint, Address address) {
         PeerLinks links = new PeerLinks(
                 config.id(),
                 transport.limits(),
@@ -87,7 +106,7 @@ public final class NodeBinder {
         links.onDrained(admission::resume);
         BoundResources resources = new BoundResources(transport, endpoint, links);
         Origin origin = Objects.requireNonNullElseGet(node.storage().origin(), self::newOrigin);
-        status.becomeBound(resources, () -> self.describe(origin, endpoint.address()));
+        status.becomeBound(resources, () -> self.describe(origin, address));
         Member described = self.member();
         node.log().named(config.cluster(), described);
         node.log()
@@ -141,28 +160,35 @@ public final class NodeBinder {
         return status.joined()
                 .thenMany(Flux.defer(watch::changes))
                 .doOnNext(seeds -> node.log().seedsChanged(seeds.seeds()))
+                .doOnNext(seeds ->
+                        addresses.check(node.log().node(), self.member().address(), seeds.seeds()))
                 .cast(Input.class);
     }
 
     /** The registry gets a thread of its own, so that a database that hangs delays nothing else. */
+    private Scheduler registryThread() {
+        Environment environment = config.environment();
+        return config.ownsThreads()
+                ? new UserThreads("grapevine-" + config.cluster() + "-seeds", 1, environment.nanos())
+                : Schedulers.fromExecutor(environment.lifecycle()::schedule);
+    }
+
     private @Nullable Registration register(Transport transport) {
         SeedRegistry registry = config.seedRegistry();
         if (registry == null) {
             return null;
         }
-        Environment environment = config.environment();
-        Scheduler thread = config.ownsThreads()
-                ? new UserThreads("grapevine-" + config.cluster() + "-seeds", 1, environment.nanos())
-                : Schedulers.fromExecutor(environment.lifecycle()::schedule);
+
         Registration registration = new Registration(
                 registry,
                 config.cluster(),
                 self.member().address(),
                 node.log().node(),
                 transport.scheduler(),
-                thread,
+                registryThread(),
                 address -> node.views().members().members().stream()
-                        .anyMatch(member -> member.address().equals(address)));
+                        .anyMatch(member -> member.address().equals(address)),
+                () -> phase() == SeedResolver.Phase.READY);
         status.registered(registration);
         return registration;
     }

@@ -26,6 +26,7 @@ import org.slf4j.LoggerFactory;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
+import reactor.test.StepVerifier;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 class SeedResolverTest {
@@ -194,6 +195,22 @@ class SeedResolverTest {
         hosts.put("orders", many);
         watch(List.of("orders"), null);
         assertThat(told).singleElement().satisfies(seeds -> assertThat(seeds).hasSize(SeedResolver.MAX_ADDRESSES));
+    }
+
+    @Test
+    void aSingleLookupEmitsWhatItFindsWithinFiveSecondsDespiteSourcesThatFailOrHang() {
+        hosts.put("orders", List.of("10.0.0.1"));
+        services.put("gossip", List.of(at("unknown", 2), at("orders", 2)));
+        List<Mono<List<String>>> sources = List.of(
+                Mono.never(),
+                Mono.error(new IOException("refused")),
+                Mono.just(List.of("silent", "unknown", "no seed", "srv:unknown", "orders", "srv:gossip")));
+
+        StepVerifier.create(SeedResolver.resolveOnce(sources, 1, new Names()))
+                .then(() -> pass(Duration.ofSeconds(5)))
+                .expectNext(List.of(at("10.0.0.1", 1), at("10.0.0.1", 2)))
+                .expectComplete()
+                .verify(Duration.ofSeconds(10));
     }
 
     /** A transport that knows names, and nothing else. */
