@@ -3,6 +3,8 @@ package dev.grapevine.spring;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.grapevine.Grapevine;
 import dev.grapevine.lease.ScheduledRun;
+import dev.grapevine.membership.LinkState;
+import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.spring.support.ScheduledTask;
 import java.time.Duration;
@@ -14,11 +16,34 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.web.annotation.EndpointWebExtension;
 
-/** Adds the queues and scheduled tasks to the endpoint's JSON. {@link GrapevineEndpoint.View} is a public record, and cannot grow. */
+/** Adds the links, queues and scheduled tasks to the endpoint's JSON. {@link GrapevineEndpoint.View} is a public record, and cannot grow. */
 @EndpointWebExtension(endpoint = GrapevineEndpoint.class)
 final class GrapevineEndpointWebExtension {
 
-    record Report(@JsonUnwrapped GrapevineEndpoint.View view, List<QueueView> queues, List<TaskView> schedules) {}
+    record Report(
+            @JsonUnwrapped GrapevineEndpoint.View view,
+            List<LinkView> links,
+            List<QueueView> queues,
+            List<TaskView> schedules) {}
+
+    record LinkView(
+            String peer,
+            String name,
+            String address,
+            LinkState state,
+            @Nullable Double roundTripMillis,
+            long backlogBytes) {
+
+        static LinkView of(LinkStatus link) {
+            return new LinkView(
+                    link.peer().id().toString(),
+                    link.peer().name(),
+                    link.peer().address().toString(),
+                    link.state(),
+                    link.roundTrip().map(time -> time.toNanos() / 1e6).orElse(null),
+                    link.backlogBytes());
+        }
+    }
 
     record TaskView(
             String name, @Nullable RunView last, @Nullable Instant next) {
@@ -72,6 +97,7 @@ final class GrapevineEndpointWebExtension {
         Instant now = clock.instant();
         return new Report(
                 endpoint.view(),
+                grapevine.links().stream().map(LinkView::of).toList(),
                 grapevine.queueStats().stream()
                         .map(stats -> QueueView.of(stats, now))
                         .toList(),

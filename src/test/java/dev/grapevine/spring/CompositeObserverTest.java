@@ -79,6 +79,7 @@ class CompositeObserverTest {
         observer.compared(new Comparison(
                 "flags", FakeGrapevine.member(1, "a").origin(), Instant.EPOCH, 1, 2, Instant.EPOCH, null));
         observer.writesApplied("flags", 1, Duration.ofMillis(1));
+        observer.linksSampled(List.of());
         observer.linksChanged(1);
         observer.tlsChanged(FakeGrapevine.tls());
         observer.protocol(ProtocolEvent.REFUTED, 1);

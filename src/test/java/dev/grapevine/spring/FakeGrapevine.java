@@ -3,6 +3,7 @@ package dev.grapevine.spring;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.membership.Address;
+import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MembershipEvent;
@@ -38,6 +39,7 @@ final class FakeGrapevine implements Grapevine {
 
     final List<Member> members = new ArrayList<>(List.of(member(1, "self")));
     final List<Comparison> comparisons = new ArrayList<>();
+    final List<LinkStatus> links = new ArrayList<>();
     final List<QueueStats> queues = new ArrayList<>();
     Consumer<String> journal = call -> {};
     Mono<Void> onBind = Mono.empty();
@@ -65,6 +67,11 @@ final class FakeGrapevine implements Grapevine {
         joinNow = state;
         join.emitNext(state, Sinks.EmitFailureHandler.FAIL_FAST);
         return this;
+    }
+
+    @Override
+    public List<LinkStatus> links() {
+        return links;
     }
 
     @Override

@@ -2,6 +2,8 @@ package dev.grapevine.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.membership.LinkState;
+import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.observe.NodeState;
@@ -11,7 +13,9 @@ import dev.grapevine.queue.FixedStats;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.spring.GrapevineEndpoint.ComparisonView;
 import dev.grapevine.spring.GrapevineEndpoint.View;
+import dev.grapevine.spring.GrapevineEndpointWebExtension.LinkView;
 import dev.grapevine.spring.GrapevineEndpointWebExtension.QueueView;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -73,6 +77,21 @@ class GrapevineEndpointTest {
         assertThat(view.comparisons())
                 .containsExactly(new ComparisonView(
                         "flags", view.members().get(1).id(), Instant.EPOCH, 1, 2, Instant.EPOCH, null));
+    }
+
+    @Test
+    void aLinkShowsItsPeerStateRoundTripAndBacklog() {
+        Member slow = FakeGrapevine.member(2, "slow");
+        Member silent = FakeGrapevine.member(3, "silent");
+        grapevine.links.add(new LinkStatus(slow, LinkState.LAGGING, Duration.ofNanos(900_250_000), 4096));
+        grapevine.links.add(new LinkStatus(silent, LinkState.STALLED, null, 0));
+
+        assertThat(new GrapevineEndpointWebExtension(endpoint, grapevine, List::of, () -> Instant.EPOCH)
+                        .view()
+                        .links())
+                .containsExactly(
+                        new LinkView(slow.id().toString(), "slow", "10.0.0.2:7946", LinkState.LAGGING, 900.25, 4096),
+                        new LinkView(silent.id().toString(), "silent", "10.0.0.3:7946", LinkState.STALLED, null, 0));
     }
 
     @Test

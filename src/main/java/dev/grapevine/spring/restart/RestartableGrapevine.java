@@ -3,6 +3,7 @@ package dev.grapevine.spring.restart;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.lease.Leases;
+import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.NodeHealth;
@@ -168,6 +169,11 @@ public final class RestartableGrapevine implements Grapevine {
     @Override
     public Flux<Tuning> tuning() {
         return streams.stream(Grapevine::tuning);
+    }
+
+    @Override
+    public List<LinkStatus> links() {
+        return node.links();
     }
 
     @Override
