@@ -281,6 +281,33 @@ groups:
 
   - name: grapevine-links
     rules:
+      # A link at its limit alternates between states, so these two rules ask for more than a third of the last 5 minutes.
+      - alert: GrapevineLinkUnhealthy
+        # One alert per peer. An instance whose links are mostly unhealthy is the likely cause, and accuses nobody.
+        expr: |
+          count by (cluster, namespace, job, application, peer, address) (
+            count_over_time((
+              group without (state) (grapevine_links_unhealthy)
+                unless ignoring (peer, address)
+              sum without (state) (grapevine_links_state{state="healthy"}) < sum without (state) (grapevine_links_state) / 2
+            )[5m:10s]) > 10)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The link to {{ $labels.peer }} at {{ $labels.address }} is unhealthy for {{ $value }} of the instances'
+          remedy: Check that peer's bandwidth, packet loss, firewall and CPU. `/actuator/grapevine` shows each link's state, round trip and backlog.
+
+      - alert: GrapevineMostLinksUnhealthy
+        expr: |
+          count_over_time((
+            sum without (state) (grapevine_links_state{state="healthy"}) < sum without (state) (grapevine_links_state) / 2
+          )[5m:10s]) > 10
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Most links of {{ $labels.instance }} are unhealthy'
+          remedy: Check this instance's bandwidth, packet loss, firewall and CPU. If all instances report it, check the network between them.
+
       - alert: GrapevineInputRejected
         # Only the reasons that persist until someone acts.
         expr: |

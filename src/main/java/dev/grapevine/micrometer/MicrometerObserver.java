@@ -1,5 +1,7 @@
 package dev.grapevine.micrometer;
 
+import dev.grapevine.membership.LinkState;
+import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
@@ -47,6 +49,11 @@ import org.jspecify.annotations.Nullable;
  *   <tr><td>{@code grapevine.members}</td><td>gauge</td><td>{@code state}: alive, suspect</td></tr>
  *   <tr><td>{@code grapevine.departures}</td><td>counter</td><td>{@code state}: left, dead</td></tr>
  *   <tr><td>{@code grapevine.links}</td><td>gauge</td><td></td></tr>
+ *   <tr><td>{@code grapevine.links.state}</td><td>gauge, links</td>
+ *     <td>{@code state}: the values of {@link LinkState}</td></tr>
+ *   <tr><td>{@code grapevine.links.unhealthy}</td><td>gauge, 1 for each of up to 8 links while they are unhealthy</td>
+ *     <td>{@code peer}; {@code address}; {@code state}</td></tr>
+ *   <tr><td>{@code grapevine.links.rtt.longest}</td><td>gauge, the slowest link's round trip</td><td></td></tr>
  *   <tr><td>{@code grapevine.tls.links.plain}, {@code .certificate.days}</td>
  *     <td>gauges, only with TLS: unencrypted links, and days until the certificate expires</td><td></td></tr>
  *   <tr><td>{@code grapevine.tls.refused}</td><td>counter, only with TLS</td>
@@ -110,9 +117,9 @@ import org.jspecify.annotations.Nullable;
  *     {@link RejectReason}</td></tr>
  * </table>
  *
- * <p>Every tag value is registered at zero when a registry is bound. No tag identifies a member. The first topics,
- * up to a limit, are tagged by name. Further topics are tagged {@code other}, as is a topic of that name.
- * Services and queues each have the same limit.
+ * <p>Only {@code grapevine.links.unhealthy} identifies members. Every other tag value is registered at zero when a
+ * registry is bound. The first topics, up to a limit, are tagged by name. Further topics are tagged {@code other},
+ * as is a topic of that name. Services and queues each have the same limit.
  *
  * <p>As usual in Micrometer, a registry references this observer weakly; the node keeps it reachable. Nodes that share
  * a registry need distinguishing tags. This class is thread-safe.
@@ -136,6 +143,7 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     private final GossipMeters gossip = new GossipMeters();
     private final MapMeters maps = new MapMeters();
     private final ConvergenceMeters convergence = new ConvergenceMeters();
+    private final LinkMeters linkHealth = new LinkMeters();
     private final TlsMeters tls;
     private final StorageMeters storage;
     private final List<Timer> roundTrips = new CopyOnWriteArrayList<>();
@@ -220,6 +228,7 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
                 .tags(tags)
                 .description("Open links to peers")
                 .register(registry);
+        linkHealth.bindTo(registry, tags);
         bindHealth(registry);
         gossip.bindTo(registry, tags);
         maps.bindTo(registry, tags);
@@ -347,6 +356,11 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     @Override
     public void linksChanged(int links) {
         this.links = links;
+    }
+
+    @Override
+    public void linksSampled(List<LinkStatus> links) {
+        linkHealth.sampled(links);
     }
 
     @Override

@@ -87,6 +87,7 @@ class PromtoolTest {
                 "Failed requests",
                 "Dead letters, since startup",
                 "Stored dead letters",
+                "Unhealthy links by peer",
                 "Dropped frames",
                 "Rejected input");
         Query.ofPanels().stream()

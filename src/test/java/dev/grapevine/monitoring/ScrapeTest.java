@@ -4,17 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.membership.Address;
+import dev.grapevine.membership.LinkState;
+import dev.grapevine.membership.LinkStatus;
+import dev.grapevine.membership.Member;
+import dev.grapevine.micrometer.MicrometerObserver;
 import dev.grapevine.spring.event.SharedEvent;
 import dev.grapevine.spring.handler.GrapevineScheduled;
 import dev.grapevine.tls.Certificates;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.pkitesting.X509Bundle;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -69,8 +76,21 @@ class ScrapeTest {
                     .then(node.map("flags", Codecs.utf8()).put("beta", "on"))
                     .block(SOON);
             context.publishEvent(new PriceChanged("tea"));
-            scrape = Scrape.of(context.getBean(PrometheusMeterRegistry.class).scrape());
+            scrape = Scrape.of(context.getBean(PrometheusMeterRegistry.class).scrape() + unhealthyLinks(node.self()));
         }
+    }
+
+    /** The samples of the meter that exists only during a fault. */
+    private static String unhealthyLinks(Member self) {
+        List<LinkStatus> links = Stream.of("a", "b", "c")
+                .map(name -> new Member(self.origin(), name, new Address(name, 7946), "", Map.of()))
+                .flatMap(peer -> Stream.of(LinkState.values()).map(state -> new LinkStatus(peer, state, null, 0)))
+                .toList();
+        MicrometerObserver observer = new MicrometerObserver();
+        observer.linksSampled(links);
+        PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        observer.bindTo(registry);
+        return registry.scrape("text/plain", Set.of("grapevine_links_unhealthy"));
     }
 
     private static ConfigurableApplicationContext run(Path storage) {

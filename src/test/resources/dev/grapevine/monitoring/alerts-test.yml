@@ -57,6 +57,32 @@ tests:
           - {value: 1, labels: '{alertname="GrapevineStorageDamaged", instance="lasting"}'}
           - {value: 1, labels: '{alertname="GrapevineMembersFlapping", instance="links"}'}
 
+  - name: A bad link names its peer, also if its state alternates, but not if it is brief or the fault is local
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_links_state{job="slow", instance="a", state="healthy"}', values: 1x12}
+      - {series: 'grapevine_links_state{job="slow", instance="a", state="lagging"}', values: 1x12}
+      - {series: 'grapevine_links_unhealthy{job="slow", instance="a", peer="c", address="c:7946", state="lagging"}', values: 1x12}
+      - {series: 'grapevine_links_unhealthy{job="slow", instance="b", peer="c", address="c:7946", state="relayed"}', values: 1x12}
+      - {series: 'grapevine_links_state{job="slow", instance="c", state="healthy"}', values: 0x12}
+      - {series: 'grapevine_links_state{job="slow", instance="c", state="lagging"}', values: 2x12}
+      - {series: 'grapevine_links_unhealthy{job="slow", instance="c", peer="a", address="a:7946", state="lagging"}', values: 1x12}
+      - {series: 'grapevine_links_unhealthy{job="slow", instance="c", peer="b", address="b:7946", state="lagging"}', values: 1x12}
+      - {series: 'grapevine_links_unhealthy{job="alternating", instance="a", peer="b", address="b:7946", state="lagging"}', values: 1 stale _ _ 1 stale _ _ 1 stale _ _ 1}
+      - {series: 'grapevine_links_unhealthy{job="alternating", instance="a", peer="b", address="b:7946", state="stalled"}', values: _ _ 1 stale _ _ 1 stale _ _ 1 stale}
+      - {series: 'grapevine_links_unhealthy{job="brief", instance="a", peer="b", address="b:7946", state="stalled"}', values: 1x2 stale}
+      - {series: 'grapevine_links_state{job="brief", instance="b", state="healthy"}', values: 0x2 2x9}
+      - {series: 'grapevine_links_state{job="brief", instance="b", state="lagging"}', values: 2x2 0x9}
+      - {series: 'grapevine_links_state{job="alone", instance="a", state="healthy"}', values: 0x12}
+      - {series: 'grapevine_links_state{job="alone", instance="a", state="lagging"}', values: 0x12}
+    promql_expr_test:
+      - expr: group by (alertname, job, instance, peer) (max_over_time(ALERTS{alertstate="firing"}[1d]))
+        eval_time: 12m
+        exp_samples:
+          - {value: 1, labels: '{alertname="GrapevineLinkUnhealthy", job="slow", peer="c"}'}
+          - {value: 1, labels: '{alertname="GrapevineMostLinksUnhealthy", job="slow", instance="c"}'}
+          - {value: 1, labels: '{alertname="GrapevineLinkUnhealthy", job="alternating", peer="b"}'}
+
   - name: Each cluster is compared with its own instances
     interval: 1m
     input_series:
