@@ -1,4 +1,4 @@
-// The page of one instance. Updates arrive as server-sent events; only the flag replicas and the jobs are polled.
+// The page of one instance. Updates arrive as server-sent events; only the flag replicas, jobs and links are polled.
 
 import {connect, json} from '/grapevine/client.js';
 import {byId, element} from './dom.js';
@@ -6,6 +6,7 @@ import {Chat} from './chat.js';
 import {Copies} from './copies.js';
 import {Flags} from './flags.js';
 import {Jobs} from './jobs.js';
+import {Links} from './links.js';
 import {Members} from './members.js';
 import {Mesh} from './mesh.js';
 import {notice} from './send.js';
@@ -13,15 +14,18 @@ import {notice} from './send.js';
 const NUMBERS = ['No', 'One', 'Two', 'Three', 'Four', 'Five', 'Six', 'Seven', 'Eight', 'Nine', 'Ten'];
 
 const members = new Members(() => show());
-const mesh = new Mesh(members);
 const chat = new Chat();
 const copies = new Copies(() => {
   flags.show();
   jobs.show();
+  links.show();
+  mesh.drawEdges();
   members.cutOff(copies.cut());
 });
 const flags = new Flags(copies);
 const jobs = new Jobs(copies);
+const links = new Links(copies);
+const mesh = new Mesh(members, copies);
 let settledAt = Infinity;
 
 // The stream starts by replaying the current state, which should not be animated.

@@ -60,6 +60,12 @@ export class Copies {
     return this.answering().filter(each => each.copy.cutSince > 0).map(each => each.copy.name);
   }
 
+  /** Returns whether either of two named instances reports its link to the other as unhealthy. */
+  unhealthy(...ends) {
+    return this.answering().some(({copy}) =>
+      ends.includes(copy.name) && copy.links.some(link => ends.includes(link.peer) && link.state !== 'HEALTHY'));
+  }
+
   compare() {
     const copies = this.answering().map(each => each.copy);
     const names = new Set(copies.flatMap(copy => Object.keys(copy.flags)));
@@ -90,6 +96,10 @@ export class Copies {
 
   link(instance, cut) {
     return this.command(instance, 'PUT', '/api/link', {cut});
+  }
+
+  slow(instance, slow) {
+    return this.command(instance, 'PUT', '/api/speed', {slow});
   }
 
   async command(instance, method, path, body) {

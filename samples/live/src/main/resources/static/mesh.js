@@ -6,7 +6,8 @@ const TRAVEL = 650;
 const RADIUS = 27;
 
 export class Mesh {
-  constructor(members) {
+  constructor(members, copies) {
+    this.copies = copies;
     this.members = members;
     this.root = byId('mesh');
     this.edges = svg('g');
@@ -20,13 +21,17 @@ export class Mesh {
   draw() {
     const members = this.members.all();
     this.place(members);
-    this.edges.replaceChildren(...this.lines(members.filter(member => !member.gone)));
+    this.drawEdges();
     this.nodes.replaceChildren(...members.map(member => this.node(member)));
     if (members.length === 0) {
       const empty = svg('text', {class: 'empty'});
       empty.textContent = 'No members yet';
       this.nodes.replaceChildren(empty);
     }
+  }
+
+  drawEdges() {
+    this.edges.replaceChildren(...this.lines(this.members.present()));
   }
 
   place(members) {
@@ -45,7 +50,8 @@ export class Mesh {
       const a = this.places.get(one.id);
       const b = this.places.get(other.id);
       const mine = one.id === this.members.self || other.id === this.members.self;
-      lines.push(svg('line', {class: mine ? 'edge mine' : 'edge', x1: a.x, y1: a.y, x2: b.x, y2: b.y}));
+      const unhealthy = this.copies.unhealthy(one.name, other.name);
+      lines.push(svg('line', {class: `edge${mine ? ' mine' : ''}${unhealthy ? ' unhealthy' : ''}`, x1: a.x, y1: a.y, x2: b.x, y2: b.y}));
     }));
     return lines;
   }

@@ -106,6 +106,7 @@ public final class LiveCluster {
         }
         text.append("\nIsolate an instance on any page, change flags on both sides, then heal the partition.\n");
         text.append("Isolate the leader. Another instance takes over after about 10 s.\n");
+        text.append("Slow down an instance. Its links lag, and the others carry on.\n");
         text.append("Enqueue jobs on the first page, then kill their sender. The others finish them.\n");
         text.append("Kill the first instance:                ")
                 .append(System.getProperty("os.name").startsWith("Windows") ? "taskkill /F /PID " : "kill -9 ")

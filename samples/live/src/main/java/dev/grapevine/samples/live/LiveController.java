@@ -48,6 +48,9 @@ class LiveController {
     /** A request to isolate this instance or to heal the partition. */
     record LinkRequest(boolean cut) {}
 
+    /** A request to slow down the links of this instance or to restore them. */
+    record SpeedRequest(boolean slow) {}
+
     private final Members members;
     private final Leader leader;
     private final Chat chat;
@@ -134,6 +137,12 @@ class LiveController {
     @ResponseStatus(HttpStatus.NO_CONTENT)
     Mono<Void> link(@RequestBody LinkRequest link) {
         return link.cut() ? partition.cut() : partition.heal();
+    }
+
+    @PutMapping("/speed")
+    @ResponseStatus(HttpStatus.NO_CONTENT)
+    void speed(@RequestBody SpeedRequest request) {
+        partition.setSlow(request.slow());
     }
 
     private static String checked(String field, String value, int maxLength) {

@@ -2,10 +2,15 @@ package dev.grapevine.samples.live;
 
 import com.sun.management.OperatingSystemMXBean;
 import dev.grapevine.Grapevine;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MemberId;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.topic.Topic;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
@@ -46,12 +51,22 @@ class LoadMonitor implements DisposableBean {
     private final OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
     private final Topic<Reading> topic;
     private final Flux<View> readings;
+    private final Map<MemberId, Long> delays = new ConcurrentHashMap<>();
     private final Disposable.Swap publishing = Disposables.swap();
     private final Disposable.Swap listening = Disposables.swap();
 
     LoadMonitor(Grapevine grapevine, GrapevineJson json) {
         this.topic = grapevine.topic("load", json.codec(Reading.class));
         this.readings = topic.messages()
+                .doOnNext(message -> {
+                    // All instances run on one host, and so share a clock.
+                    delays.put(
+                            message.publisher().id(),
+                            System.currentTimeMillis() - message.value().at());
+                    delays.keySet()
+                            .retainAll(
+                                    grapevine.members().stream().map(Member::id).toList());
+                })
                 .map(message -> new View(message.publisher().id().toString(), message.value()))
                 .replay(HISTORY_SIZE)
                 .autoConnect(0, listening::update);
@@ -60,6 +75,11 @@ class LoadMonitor implements DisposableBean {
     /** Emits the recent readings of all instances, then each new one. */
     Flux<View> readings() {
         return readings.onBackpressureBuffer(HISTORY_SIZE, BufferOverflowStrategy.DROP_OLDEST);
+    }
+
+    /** Returns the milliseconds that a member's latest reading took to arrive. */
+    Optional<Long> delayFrom(Member member) {
+        return Optional.ofNullable(delays.get(member.id()));
     }
 
     @EventListener(ApplicationReadyEvent.class)

@@ -8,7 +8,7 @@ import org.springframework.stereotype.Component;
 import reactor.core.publisher.Mono;
 
 /**
- * Isolates this instance from the cluster and heals the partition. The web server is not affected, so a page can still
+ * Isolates this instance from the cluster or slows down its links. The web server is not affected, so a page can still
  * read and write the local replica.
  */
 @Component
@@ -35,5 +35,13 @@ class PartitionSwitch implements GrapevineBuilderCustomizer {
 
     Mono<Void> heal() {
         return transport.heal();
+    }
+
+    boolean isSlow() {
+        return transport.isSlow();
+    }
+
+    void setSlow(boolean slow) {
+        transport.setSlow(slow);
     }
 }

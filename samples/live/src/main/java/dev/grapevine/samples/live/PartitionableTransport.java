@@ -19,11 +19,13 @@ import reactor.core.scheduler.Scheduler;
 /**
  * A transport that simulates a network partition. Between {@link #cut()} and {@link #heal()} its port and links are
  * closed and outgoing connections fail. The node keeps running and sees an ordinary network failure.
+ * It can also {@linkplain DelayedLink slow down} its links.
  */
 final class PartitionableTransport implements Transport {
 
     private final Transport delegate;
     private volatile PartitionableEndpoint endpoint;
+    private volatile boolean slow;
 
     PartitionableTransport(Transport delegate) {
         this.delegate = delegate;
@@ -40,6 +42,18 @@ final class PartitionableTransport implements Transport {
 
     Mono<Void> heal() {
         return Mono.defer(() -> endpoint.heal());
+    }
+
+    boolean isSlow() {
+        return slow;
+    }
+
+    void setSlow(boolean slow) {
+        this.slow = slow;
+    }
+
+    private Link delayed(Link link) {
+        return new DelayedLink(link, this::isSlow, scheduler());
     }
 
     @Override
@@ -126,7 +140,7 @@ final class PartitionableTransport implements Transport {
 
         @Override
         public Flux<Link> accepted() {
-            return bound.asFlux().concatMap(Endpoint::accepted);
+            return bound.asFlux().concatMap(Endpoint::accepted).map(PartitionableTransport.this::delayed);
         }
 
         @Override
@@ -137,7 +151,7 @@ final class PartitionableTransport implements Transport {
         @Override
         public Mono<Link> connect(Address peer) {
             return Mono.defer(() -> cutSince == 0
-                    ? current.connect(peer)
+                    ? current.connect(peer).map(PartitionableTransport.this::delayed)
                     : Mono.error(new LinkRefusedException(
                             DialFailure.UNREACHABLE, "Cannot connect to " + peer + ": simulated partition", null)));
         }

@@ -270,6 +270,41 @@ class LivePageTest {
 
     @Test
     @Order(10)
+    void theLinksOfASlowInstanceLagWhileTheOthersCarryOn() throws IOException {
+        browser.switchTo().window(firstTab);
+        await("six healthy links", () -> texts("[data-health=HEALTHY]").size() == 6);
+        By button = By.cssSelector(".link-column[data-name=live-3] button");
+        browser.findElement(button).click();
+
+        await(
+                "only its links to lag",
+                () -> texts("#links .health")
+                                .equals(List.of("healthy", "lagging", "healthy", "lagging", "lagging", "lagging"))
+                        && texts(".edge.unhealthy").size() == 2);
+        long delay = DelayedLink.DELAY.toMillis();
+        await(
+                "only its messages to be late",
+                () -> millis("live-1", "live-3", "delay") >= delay
+                        && millis("live-3", "live-1", "delay") >= delay
+                        && millis("live-1", "live-3", "round-trip") >= 2 * delay
+                        && millis("live-1", "live-2", "delay") < delay / 2
+                        && millis("live-2", "live-1", "delay") < delay / 2);
+        assertThat(get("/actuator/grapevine")).containsPattern("\"name\":\"live-3\",[^}]*\"roundTripMillis\":\\d{3,}");
+        assertThat(get("/actuator/metrics/grapevine.links.unhealthy")).contains("live-3");
+        shoot("slowed-down", "light");
+        resize(360, 3600);
+        assertThat(wider()).isEqualTo(List.of());
+        shoot("slowed-down-telephone", "dark");
+        resize(1280, 1470);
+
+        browser.findElement(button).sendKeys(Keys.ENTER);
+        await(
+                "its links to recover",
+                () -> texts("[data-health=HEALTHY]").size() == 6 && millis("live-1", "live-3", "delay") < delay / 2);
+    }
+
+    @Test
+    @Order(11)
     void thePageFitsATelephoneAndHasNoErrorsOfItsOwn() throws IOException {
         browser.switchTo().window(firstTab);
         await("three members", () -> alive().size() == 3);
@@ -284,7 +319,7 @@ class LivePageTest {
     }
 
     @Test
-    @Order(11)
+    @Order(12)
     @Tag("full")
     void theFlagsSurviveTheDeathOfAllInstances() throws Exception {
         for (int index = 0; index < Cluster.SIZE; index++) {
@@ -307,7 +342,7 @@ class LivePageTest {
     }
 
     @Test
-    @Order(12)
+    @Order(13)
     @Tag("full")
     void theLeaderIsMarkedAndMovesWhenItIsIsolated() throws IOException {
         String first = awaitLeaderOtherThan("");
@@ -325,6 +360,16 @@ class LivePageTest {
         browser.get(urlOf(instances.stream().filter(each -> !each.name().equals(first))));
         awaitLeaderOtherThan(first);
         shoot("leader-moved", "dark");
+    }
+
+    /** A time in the links panel; NaN if none is shown. */
+    private static double millis(String instance, String peer, String column) {
+        String text = String.join("", texts("#links [data-name=" + instance + "] [data-peer=" + peer + "] ." + column));
+        return text.endsWith("ms") ? Double.parseDouble(text.replaceAll("\\D", "")) : Double.NaN;
+    }
+
+    private static String get(String path) {
+        return (String) browser.executeScript("return fetch(arguments[0]).then(response => response.text())", path);
     }
 
     private static String urlOf(Stream<LiveInstance> instances) {
