@@ -272,7 +272,13 @@ class LivePageTest {
     @Order(10)
     void theLinksOfASlowInstanceLagWhileTheOthersCarryOn() throws IOException {
         browser.switchTo().window(firstTab);
-        await("six healthy links", () -> texts("[data-health=HEALTHY]").size() == 6);
+        // A link that has never been fast counts as distant, and does not lag.
+        await(
+                "six fast links",
+                () -> texts("[data-health=HEALTHY] .round-trip").stream()
+                                .filter(time -> time.matches("[<1-4]?\\d ms"))
+                                .count()
+                        == 6);
         By button = By.cssSelector(".link-column[data-name=live-3] button");
         browser.findElement(button).click();
 
