@@ -27,7 +27,7 @@ class PromtoolTest {
     static final Path RULE_TESTS = Path.of("src/test/resources/dev/grapevine/monitoring/alerts-test.yml");
 
     private static final String EVER_FIRED =
-            "group by (alertname, instance) (max_over_time(ALERTS{alertstate=\"firing\"}[1d]))";
+            "group by (alertname, instance, peer) (max_over_time(ALERTS{alertstate=\"firing\"}[1d]))";
 
     @TempDir
     Path directory;
@@ -112,6 +112,23 @@ class PromtoolTest {
                         EVER_FIRED,
                         "{alertname=\"GrapevineClusterSplit\"}",
                         "{alertname=\"GrapevineMemberIsolated\", instance=\"member-2\"}")));
+    }
+
+    @Test
+    void aSlowLinkFiresOnlyForItsMember() throws Exception {
+        ScrapedCluster shop = new ScrapedCluster();
+        shop.run(Duration.ofSeconds(30));
+        shop.cluster().faults().distantLink(2, Duration.ofMillis(450));
+        shop.run(Duration.ofMinutes(8));
+
+        String slow = shop.cluster().node(2).self().name();
+        evaluate(
+                shop,
+                List.of(expect(
+                        shop,
+                        EVER_FIRED,
+                        "{alertname=\"GrapevineLinkUnhealthy\", peer=\"" + slow + "\"}",
+                        "{alertname=\"GrapevineMostLinksUnhealthy\", instance=\"member-2\"}")));
     }
 
     /** Expects that after the last scrape, the expression is 1 for exactly these labels. */
