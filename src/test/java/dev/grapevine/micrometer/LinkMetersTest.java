@@ -12,6 +12,8 @@ import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.simulation.SimulatedCluster;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -110,6 +112,22 @@ class LinkMetersTest {
                         .gauge()
                         .value())
                 .isEqualTo(1);
+    }
+
+    @Test
+    void aStoppedNodeReportsNoLinks() {
+        SimulatedCluster cluster = SimulatedCluster.builder()
+                .members(2)
+                .observers(index -> index == 0 ? observer : new GrapevineObserver() {})
+                .start();
+        cluster.awaitMembership(Duration.ofMinutes(1));
+        cluster.advance(Duration.ofSeconds(5));
+        cluster.faults().distantLink(1, Duration.ofMillis(450));
+        cluster.advance(Duration.ofSeconds(10));
+        assertThat(named()).hasSize(1);
+
+        cluster.await(cluster.node(0).stop(), Duration.ofMinutes(1));
+        assertThat(named()).isEmpty();
     }
 
     private List<String> named() {

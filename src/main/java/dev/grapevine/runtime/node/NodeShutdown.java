@@ -269,6 +269,7 @@ public final class NodeShutdown {
                     endCalls();
                     logged("give up pending redeliveries", node.acknowledgements()::tick);
                     logged("report lost messages", node.backlog()::close);
+                    logged("clear the link meters", () -> node.observer().linksSampled(List.of()));
                     logged("flush the log", node.log()::end);
                     return Mono.when(
                             awaitEnd(network, Cutoff.CLOSE, eventLoop()),
