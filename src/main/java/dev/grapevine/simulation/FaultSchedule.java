@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * A timed sequence of faults, either scripted or generated from a seed.
@@ -85,9 +86,56 @@ public final class FaultSchedule {
             boolean chosen = node == first || (node != (first + 1) % members && random.nextBoolean());
             (chosen ? one : other).add(node);
         }
+        partition(begin, end, faults -> oneWay ? faults.partitionOneWay(one, other) : faults.partition(one, other));
+    }
+
+    private void partition(Duration begin, Duration end, Function<Faults, Partition> cut) {
         Partition[] made = new Partition[1];
-        at(begin, faults -> made[0] = oneWay ? faults.partitionOneWay(one, other) : faults.partition(one, other));
+        at(begin, faults -> made[0] = cut.apply(faults));
         at(end, faults -> made[0].heal());
+    }
+
+    /**
+     * Generates a schedule with one fault of each given kind on one member's link, with random times and severities.
+     *
+     * @param seed the seed, which determines the schedule
+     * @param members the number of members, at least 3
+     * @param victim the member whose link has the faults
+     * @param length the faults begin in the first quarter of this time, and end together in the last
+     * @param kinds the kinds of faults
+     * @return the schedule, which can be played together with a {@link #random} one
+     */
+    public static FaultSchedule randomLinkFaults(
+            long seed, int members, int victim, Duration length, Set<LinkFault> kinds) {
+        if (members < 3) {
+            throw new IllegalArgumentException("members must be at least 3, but was " + members);
+        }
+        FaultSchedule schedule = new FaultSchedule();
+        SimulationRandom random = SimulationRandom.derive(seed, "link faults");
+        long quarter = length.toNanos() / 4;
+        Duration end = length.minusNanos(random.nextLong(quarter));
+        for (LinkFault kind : new TreeSet<>(kinds)) {
+            Duration begin = Duration.ofNanos(random.nextLong(quarter));
+            int severity = random.nextInt(1, 11);
+            int relay = (victim + random.nextInt(1, members)) % members;
+            switch (kind) {
+                case THIN -> schedule.at(begin, faults -> faults.thinLink(victim, 1_250_000 / severity));
+                case DISTANT ->
+                    schedule.at(begin, faults -> faults.distantLink(victim, Duration.ofMillis(15L * severity)));
+                case LOSSY -> schedule.at(begin, faults -> faults.lossyLink(victim, severity / 25.0));
+                case MTU_BLACK_HOLE -> schedule.at(begin, faults -> faults.mtuBlackHole(victim));
+                case FORGOTTEN_CONNECTIONS -> schedule.at(begin, faults -> faults.forgetConnections(victim));
+                case REPEATED_OUTAGE -> {
+                    Duration outage =
+                            end.minus(begin).multipliedBy(50 - severity).dividedBy(100);
+                    schedule.partition(begin, begin.plus(outage), faults -> faults.isolate(victim, Set.of()));
+                    schedule.partition(end.minus(outage), end, faults -> faults.isolate(victim, Set.of()));
+                }
+                case PARTIAL_REACHABILITY ->
+                    schedule.partition(begin, end, faults -> faults.isolate(victim, Set.of(relay)));
+            }
+        }
+        return schedule.at(end, faults -> faults.healLink(victim));
     }
 
     /** Submits each step to the scheduler. */
@@ -115,6 +163,24 @@ public final class FaultSchedule {
         CRASH,
         /** A member's process is killed and restarted. */
         RESTART
+    }
+
+    /** The kinds of faults that a generated schedule can inject into one member's link. */
+    public enum LinkFault {
+        /** The link carries between 1 and 10 Mbit/s. */
+        THIN,
+        /** Round trips take between 30 and 300 ms longer. */
+        DISTANT,
+        /** Between 4% and 40% of packets are lost and retransmitted. */
+        LOSSY,
+        /** Full-sized packets are lost. */
+        MTU_BLACK_HOLE,
+        /** The open connections carry nothing more, while new ones work. */
+        FORGOTTEN_CONNECTIONS,
+        /** The member is unreachable twice, with little time to catch up in between. */
+        REPEATED_OUTAGE,
+        /** The member reaches only one other member. */
+        PARTIAL_REACHABILITY
     }
 
     private record Step(Duration after, Consumer<Faults> fault) {}

@@ -104,7 +104,7 @@ class SimulatedNetworkTest {
     @Test
     void theConnectionsOfAMemberShareItsThinLinkUntilItHeals() {
         List<String> first = received(connect(0, 1));
-        List<String> second = received(connect(0, 1));
+        List<String> second = received((Link) dial(0, address(1)));
         faults.thinLink(0, 100L * frame(500).size());
         accepted.forEach(link -> send(link, 1000));
         scheduler.advanceBy(Duration.ofSeconds(10));
@@ -160,7 +160,7 @@ class SimulatedNetworkTest {
         List<LinkLoss> closed = new ArrayList<>();
         old.onClose().subscribe(closed::add);
         faults.forgetConnections(1).heal();
-        List<String> onNew = received(connect(0, 1));
+        List<String> onNew = received((Link) dial(0, address(1)));
         accepted.forEach(link -> send(link, 3));
         accepted.get(0).close();
         scheduler.advanceBy(Duration.ofSeconds(16));
