@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * A network namespace for each member, and one in the middle with a bridge for each side and a link between the two. All
@@ -126,6 +127,70 @@ final class NamespaceNetwork implements SplitNetwork {
     @Override
     public void heal() throws IOException, InterruptedException {
         inHub("link set between0 up");
+    }
+
+    /** Prepares the faults of single members, and fails if the machine lacks a program or kernel module for them. */
+    void enableLinkFaults() throws IOException, InterruptedException {
+        execute(hub, "nft add table bridge faults");
+        execute(hub, "nft add chain bridge faults forward { type filter hook forward priority 0 ; }");
+        for (int member = 0; member < addresses.size(); member++) {
+            // Otherwise, the bridge drops up to 64 KiB as one packet.
+            ip("-n " + run + member + " link set eth0 gso_max_segs 1");
+        }
+        limitBandwidth(0, 1);
+        healLink(0);
+    }
+
+    void limitBandwidth(int member, int megabits) throws IOException, InterruptedException {
+        queue(member, "tbf rate " + megabits + "mbit burst 32k latency 50ms");
+    }
+
+    void losePackets(int member, int percent) throws IOException, InterruptedException {
+        dropAt(member, "numgen random mod 100 < " + percent);
+    }
+
+    /** Drops the packets of a member's open TCP connections, each of which has its own ephemeral port. */
+    void forgetConnections(int member) throws IOException, InterruptedException {
+        String ports = Pattern.compile(":(\\d{5})\\b")
+                .matcher(execute(run + member, "ss -Htn state established"))
+                .results()
+                .map(port -> port.group(1))
+                .collect(Collectors.joining(",", "{", "}"));
+        dropAt(member, "tcp sport " + ports);
+        dropAt(member, "tcp dport " + ports);
+    }
+
+    void isolate(int member) throws IOException, InterruptedException {
+        dropAt(member, "");
+    }
+
+    void isolateExceptFrom(int member, int reachable) throws IOException, InterruptedException {
+        dropAt(member, "iifname != port" + reachable + " oifname != port" + reachable);
+    }
+
+    /** Lifts a member's bandwidth limit, and stops dropping packets. */
+    void healLink(int member) throws IOException, InterruptedException {
+        execute(hub, "nft flush chain bridge faults forward");
+        queue(member, "pfifo");
+    }
+
+    private void queue(int member, String discipline) throws IOException, InterruptedException {
+        execute(hub, "tc qdisc replace dev port" + member + " root " + discipline);
+        execute(run + member, "tc qdisc replace dev eth0 root " + discipline);
+    }
+
+    /** ARP still passes, so that senders see silence instead of an error. */
+    private void dropAt(int member, String match) throws IOException, InterruptedException {
+        for (String direction : List.of("iifname", "oifname")) {
+            execute(
+                    hub,
+                    "nft add rule bridge faults forward %s port%d ether type ip %s drop"
+                            .formatted(direction, member, match));
+        }
+    }
+
+    private static String execute(String namespace, String command) throws IOException, InterruptedException {
+        return ip("netns exec " + namespace + " " + command);
     }
 
     @Override
