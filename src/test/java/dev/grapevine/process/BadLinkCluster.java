@@ -59,7 +59,10 @@ final class BadLinkCluster implements AutoCloseable {
         cluster.members.values().forEach(member -> member.awaitNews(BadLinkMember.READY, 0));
         cluster.members.forEach((name, member) -> member.say(BadLinkMember.START + (name.equals("m0") ? feedRate : 0)));
         runFor(Duration.ofSeconds(2));
-        for (int attempt = 0; attempt < 60 && !keepsUp(); attempt++) {
+        for (int attempt = 0; !keepsUp(); attempt++) {
+            assertThat(attempt)
+                    .as("seconds until the machine keeps up without a fault")
+                    .isLessThan(60);
             runFor(Duration.ofSeconds(1));
         }
         assertThat(removals()).as("removals before any fault").isEmpty();
@@ -68,7 +71,7 @@ final class BadLinkCluster implements AutoCloseable {
 
     /** Keyed jobs run one after another, so they are the last to catch up. */
     private boolean keepsUp() {
-        long recently = System.currentTimeMillis() - 500;
+        long recently = System.currentTimeMillis() - 1_000;
         return events().stream()
                         .filter(event -> event.kind() == LinkEvent.Kind.KEYED_JOB && event.value() > recently)
                         .map(LinkEvent::from)

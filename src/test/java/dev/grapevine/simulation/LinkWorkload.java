@@ -58,7 +58,7 @@ public final class LinkWorkload {
         feed = node.topic("feed", Codecs.utf8());
         map = node.map("writes", Codecs.utf8());
         service = node.service("index", Codecs.utf8(), Codecs.utf8());
-        jobs = node.queue("jobs", Codecs.utf8(), QueueOptions.<String>defaults().withKey(job -> job.split(" ", 2)[0]));
+        jobs = node.queue("jobs", Codecs.utf8(), QueueOptions.<String>defaults().withKey(LinkWorkload::key));
         messages.messages().subscribe(message -> completed(Kind.MESSAGE, message.value(), self));
         feed.deliveries().subscribe(this::count);
         map.changes().subscribe(change -> completed(Kind.WRITE, change.key(), self));
@@ -67,6 +67,12 @@ public final class LinkWorkload {
             jobs.work(job -> Mono.fromRunnable(() -> completed(Kind.KEYED_JOB, job.value(), self)))
                     .subscribe();
         }
+    }
+
+    /** Each key gets one job a second, so that a busy machine alone builds no backlog. */
+    private static String key(String round) {
+        String[] words = round.split(" ", 2);
+        return words[0] + "-" + Long.parseLong(words[1]) % 1000 / ROUND.toMillis();
     }
 
     /** Starts the rounds, with this many feed messages of 1 kB per second. */
