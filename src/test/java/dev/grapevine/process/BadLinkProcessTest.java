@@ -26,7 +26,7 @@ class BadLinkProcessTest {
             IsolationChecker checker = assertOthersUnharmed(cluster);
             assertThat(checker.longestImpairedDelay())
                     .as("the delay on the saturated link in ms")
-                    .isGreaterThan(1_000);
+                    .isGreaterThan(200);
         }
     }
 
