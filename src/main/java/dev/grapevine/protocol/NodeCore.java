@@ -128,6 +128,7 @@ public final class NodeCore {
         this.links = new LinkMonitor(settings.membership().probeTimeout(), tickNanos, now.nanos(), this::linkChanged);
         this.stores = new AntiEntropyCore(self.origin(), lifecycle, settings.antiEntropy(), random, now, capabilities);
         overlay.deployment().setStartingCheck(stores::lacksReadyPeer);
+        topics.setSkipCheck(links::isSkipped);
         topics.setJoiningCheck(this::mayLackMembers);
         this.rumors =
                 new StoreRumors(settings.rumors(), stores, () -> swim.present().size(), random, now);
@@ -191,11 +192,12 @@ public final class NodeCore {
             linkDown(down, now);
         } else if (input instanceof Input.DialFailed failed) {
             overlay.dialFailed(failed, now, out);
+            topics.dialFailed(failed, swim.present().values(), now, out);
             swim.dialFailed(failed.address(), failed.cause(), now, fromSwim(now));
         } else if (input instanceof Input.Redialled redialled) {
             links.check(redialled.peer());
         } else if (input instanceof Input.LinksLoaded loaded) {
-            links.sample(loaded, peer -> false);
+            links.sample(loaded, peer -> topics.isFetching(peer, now));
         } else if (input instanceof Input.Seeds seeds) {
             overlay.seeds(seeds, now, out);
         } else {
@@ -609,6 +611,7 @@ public final class NodeCore {
 
     private void memberChanged(Effect.MemberChanged changed, Time now) {
         Origin origin = changed.member().origin();
+        topics.memberChanged(changed.member(), changed.status(), now, out);
         boolean over = !changed.status().isPresent() && !linked.contains(origin);
         if (over) {
             relays.memberGone(origin, now, out);

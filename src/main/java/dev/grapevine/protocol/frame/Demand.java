@@ -23,7 +23,7 @@ public record Demand(long window, long leaseMillis, boolean strict) {
     /** The shortest lease, which covers several credit requests. */
     public static final long MIN_LEASE_MILLIS = 1_000;
 
-    /** The longest lease. Failure detection removes a silent member long before it ends. */
+    /** The longest lease. */
     public static final long MAX_LEASE_MILLIS = 3_600_000;
 
     /** The most topics on which one member can have subscribers with backpressure. */

@@ -222,6 +222,11 @@ public final class LinkMonitor {
         }
     }
 
+    public boolean isSkipped(Origin origin) {
+        Peer peer = peers.get(origin);
+        return peer != null && peer.lag.isSkipped();
+    }
+
     /** Returns the state of a link; stalled if there is none. */
     public LinkState state(Origin origin) {
         Peer peer = peers.get(origin);

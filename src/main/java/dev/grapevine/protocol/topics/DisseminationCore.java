@@ -2,6 +2,7 @@ package dev.grapevine.protocol.topics;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame;
@@ -25,6 +26,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
@@ -56,9 +58,11 @@ import dev.grapevine.protocol.topics.stream.Neighbours;
 import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.Topology;
 import dev.grapevine.protocol.topics.stream.TreeDigestSender;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -95,6 +99,7 @@ public final class DisseminationCore implements PublishCapacity {
     private final Neighbours neighbours = new Neighbours();
     private final Topology topology = new Topology(neighbours);
     private final BroadcastTree tree = new BroadcastTree(neighbours);
+    private final SilentMembers silent = new SilentMembers(topology);
     private final TreeDigestSender digests;
     private final LocalStreams local;
     private final InboundStreams inbound;
@@ -131,15 +136,15 @@ public final class DisseminationCore implements PublishCapacity {
         this.startOrder = new StartOrderResolver(self, neighbours, capabilities, uptimeNanos);
         this.pacer = new Pacer(settings, random);
         this.digests = new TreeDigestSender(pacer, neighbours, this::state);
-        this.local = new LocalStreams(self, settings, topology, pacer, tree, digests, startOrder);
+        this.local = new LocalStreams(self, settings, topology, pacer, tree, digests, startOrder, this::isOwed);
         this.inbound = new InboundStreams(self, settings, pacer, topology, tree, digests, isPresent, capabilities);
         this.requestHandler = new RequestHandler(self, local, inbound, topology);
         this.treeHandler = new TreeFrameHandler(self, isPresent, topology, local, inbound, this::state);
         this.replays = new ReplayManager(new ReplaySources(self, local, inbound, topology, pacer, capabilities));
         this.order = new CausalOrder(self, topology, inbound, isPresent, settings);
         this.departed = inbound.table().departed();
-        this.issuer = new CreditIssuer(self, topology, capabilities, this::lastReceived);
-        this.ledger = new CreditLedger(settings.maxStreams(), local::last);
+        this.issuer = new CreditIssuer(self, topology, capabilities, this::lastReceived, inbound::isBehind);
+        this.ledger = new CreditLedger(settings.maxStreams(), local::last, neighbours::contains);
         this.joinGuard = new JoinGuard(settings.retainedBytes());
     }
 
@@ -218,6 +223,16 @@ public final class DisseminationCore implements PublishCapacity {
         replays.setJoiningCheck(isJoining);
     }
 
+    /** Sets the test of whether a peer's link is too slow for publishers to wait until it has fetched. */
+    public void setSkipCheck(Predicate<Origin> isSkipped) {
+        local.setSkipCheck(isSkipped);
+    }
+
+    /** Returns whether publishers would have to wait for a peer to fetch retained messages. */
+    public boolean isFetching(Origin peer, Time now) {
+        return local.isFetching(peer, now.nanos());
+    }
+
     /** Records that this member starts to join its cluster. */
     public void join(Time now) {
         joinGuard.join(now.nanos());
@@ -287,6 +302,10 @@ public final class DisseminationCore implements PublishCapacity {
         return paused != null ? paused : ledger.exhaustedPattern(flow);
     }
 
+    private boolean isOwed(Publications run) {
+        return ledger.isOwed(run.topic(), run.last());
+    }
+
     private long lastReceived(Origin publisher, String name) {
         InboundStream stream = inbound.table().find(publisher, name);
         InboundSource source = inbound.table().source(publisher);
@@ -328,6 +347,7 @@ public final class DisseminationCore implements PublishCapacity {
         local.linkUp(peer, startOrder.meet(peer, now.nanos()), neighbours.presentSince(peer), now.nanos(), out);
         inbound.linkUp(neighbour, now.nanos(), out);
         order.linkUp();
+        silent.linkUp(peer, now.nanos());
         replays.linkUp(peer, now.nanos());
         if (neighbours.isJoining(now.nanos())) {
             joinGuard.linkUp(now.nanos());
@@ -401,10 +421,23 @@ public final class DisseminationCore implements PublishCapacity {
         replays.memberPresent(member, now.nanos());
     }
 
+    /** Records a member's new status. To be called before {@link #memberPresent} or {@link #memberGone}. */
+    public void memberChanged(Member member, MemberStatus status, Time now, Effects out) {
+        silent.changed(member, status, now.nanos()).forEach(replaced -> terminated(replaced, now, out));
+    }
+
+    /** Handles a failed dial, which may show that a member was killed rather than paused or partitioned. */
+    public void dialFailed(Input.DialFailed dial, Collection<Member> present, Time now, Effects out) {
+        if (dial.cause() == DialFailure.CONNECTION_REFUSED || dial.cause() == DialFailure.CLOSED) {
+            silent.refused(dial.address(), present).forEach(killed -> terminated(killed, now, out));
+        }
+    }
+
     /**
-     * Handles a member that left the view and has no link. In a full mesh its missing messages become gaps and those
-     * buffered behind them are delivered; in partial-view mode neighbours may still repair them. Messages at the end of
-     * its streams that were never advertised here produce no gap.
+     * Handles a member that left the view and has no link. Unless it is {@linkplain SilentMembers only silent}, its
+     * credit ends, and in a full mesh its missing messages become gaps and those buffered behind them are delivered; in
+     * partial-view mode neighbours may still repair them. Messages at the end of its streams that were never advertised
+     * here produce no gap.
      *
      * @param member the member
      * @param now the current time
@@ -412,10 +445,28 @@ public final class DisseminationCore implements PublishCapacity {
      */
     public void memberGone(Origin member, Time now, Effects out) {
         local.memberGone(member);
-        ledger.memberGone(member, out);
-        inbound.table().memberGone(member, now.nanos(), ordered(now, out));
+        if (!silent.contains(member)) {
+            terminated(member, now, out);
+        }
+        inbound.memberGone(member, now.nanos(), ordered(now, out));
         replays.memberGone(member);
         order.memberGone(now.nanos(), credited(now, out));
+    }
+
+    private void terminated(Origin member, Time now, Effects out) {
+        ledger.memberGone(member, out);
+        endStreams(member, stream -> true, now, out);
+    }
+
+    /** Gives up missing messages, and repeats an earlier report of possible tail loss after what that releases. */
+    private void endStreams(Origin publisher, Predicate<InboundStream> which, Time now, Effects out) {
+        Map<String, Long> before = inbound.next(publisher);
+        inbound.table().end(publisher, which, now.nanos(), ordered(now, out));
+        Map<String, Long> advanced = new TreeMap<>(inbound.next(publisher));
+        before.forEach(advanced::remove);
+        if (!advanced.isEmpty() && departed.isUnheard(publisher)) {
+            replays.unheard(new Effect.TailLoss(publisher, order.unheard(publisher, advanced), false), out);
+        }
     }
 
     /**
@@ -676,5 +727,8 @@ public final class DisseminationCore implements PublishCapacity {
         neighbours.tick(now.nanos());
         startOrder.tick();
         ledger.tick(now.nanos(), out);
+        silent.forEach(now.nanos(), (member, nanos) -> ledger.expire(member, nanos, out));
+        silent.endGrace(now.nanos()).forEach(member -> endStreams(member, InboundStream::hasBuffered, now, out));
+        silent.expire(now.nanos()).forEach(member -> terminated(member, now, out));
     }
 }

@@ -16,6 +16,8 @@ import dev.grapevine.protocol.topics.stream.Topology;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import java.util.function.ToLongBiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,7 @@ public final class CreditIssuer {
     private final Neighbours neighbours;
     private final PeerCapabilities capabilities;
     private final ToLongBiFunction<Origin, String> lastReceived;
+    private final BiPredicate<Origin, Predicate<String>> isBehind;
     private final Map<String, LimitedStream> streams = new LinkedHashMap<>();
     private final PatternIndex patterns = new PatternIndex();
 
@@ -42,12 +45,14 @@ public final class CreditIssuer {
             Origin self,
             Topology topology,
             PeerCapabilities capabilities,
-            ToLongBiFunction<Origin, String> lastReceived) {
+            ToLongBiFunction<Origin, String> lastReceived,
+            BiPredicate<Origin, Predicate<String>> isBehind) {
         this.self = self;
         this.topology = topology;
         this.neighbours = topology.neighbours();
         this.capabilities = capabilities;
         this.lastReceived = lastReceived;
+        this.isBehind = isBehind;
     }
 
     public Demand demand(String name) {
@@ -204,6 +209,13 @@ public final class CreditIssuer {
         }
 
         private long share(Inflow inflow, long now) {
+            // Credit for a pattern does not count what is in flight, so a publisher could outrun a slow link.
+            if (demand.strict()
+                    && StreamName.isPattern(name)
+                    && isBehind.test(inflow.publisher, stream -> patterns.matching(stream)
+                            .contains(name))) {
+                return 0;
+            }
             if (demand.window() <= Demand.MIN_WINDOW || !inflow.isActive(now)) {
                 return Math.min(demand.window(), Demand.MIN_WINDOW);
             }

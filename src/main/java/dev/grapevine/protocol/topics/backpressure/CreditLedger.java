@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -39,14 +40,16 @@ public final class CreditLedger {
 
     private final int maxStreams;
     private final ToLongFunction<String> lastPublished;
+    private final Predicate<Origin> isLinked;
     private final Map<String, Account> accounts = new HashMap<>();
     private final PatternIndex patterns = new PatternIndex();
     private final Map<Origin, Set<Grant>> byPeer = new LinkedHashMap<>();
     private final Set<Grant> exhausted = new LinkedHashSet<>();
 
-    public CreditLedger(int maxStreams, ToLongFunction<String> lastPublished) {
+    public CreditLedger(int maxStreams, ToLongFunction<String> lastPublished, Predicate<Origin> isLinked) {
         this.maxStreams = maxStreams;
         this.lastPublished = lastPublished;
+        this.isLinked = isLinked;
     }
 
     /** Returns the smallest remaining credit among the grants that apply to a flow. */
@@ -77,6 +80,31 @@ public final class CreditLedger {
             }
         }
         return credit;
+    }
+
+    /** Returns whether a subscriber with backpressure may lack a message. One of a pattern acknowledges none. */
+    public boolean isOwed(String stream, long sequence) {
+        if (accounts.isEmpty()) {
+            return false;
+        }
+        for (String pattern : patterns.matching(stream)) {
+            if (isUnacknowledged(pattern, Long.MAX_VALUE)) {
+                return true;
+            }
+        }
+        return isUnacknowledged(stream, sequence);
+    }
+
+    private boolean isUnacknowledged(String name, long sequence) {
+        Account account = accounts.get(name);
+        if (account != null) {
+            for (Grant grant : account.grants.values()) {
+                if (grant.demand.strict() && grant.received < sequence) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     public void published(String stream, List<Bytes> payloads, long now) {
@@ -171,6 +199,15 @@ public final class CreditLedger {
         }
     }
 
+    /** Revokes the grants whose lease a peer's silence has outlasted, so that unused ones delay no later burst. */
+    public void expire(Origin peer, long silentNanos, Effects out) {
+        for (Grant grant : List.copyOf(grantsOf(peer))) {
+            if (silentNanos >= grant.demand.leaseMillis() * 1_000_000) {
+                revoke(grant, out);
+            }
+        }
+    }
+
     public void memberGone(Origin peer, Effects out) {
         List.copyOf(grantsOf(peer)).forEach(grant -> revoke(grant, out));
         byPeer.remove(peer);
@@ -192,7 +229,9 @@ public final class CreditLedger {
                 revoke(grant, out);
             } else {
                 grant.probedAt = now;
-                out.add(new Effect.Send(grant.peer, CreditIssuer.LANE, new CreditRequest(grant.account.stream)));
+                if (isLinked.test(grant.peer)) {
+                    out.add(new Effect.Send(grant.peer, CreditIssuer.LANE, new CreditRequest(grant.account.stream)));
+                }
             }
         }
     }

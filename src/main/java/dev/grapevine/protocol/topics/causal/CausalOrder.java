@@ -255,7 +255,8 @@ public final class CausalOrder {
         }
 
         /**
-         * Returns whether messages of an absent publisher may still arrive. In a full mesh they may while it is linked.
+         * Returns whether messages of an absent publisher may still arrive. In a full mesh they may while it is linked,
+         * or while its missing messages have not been given up.
          * In partial-view mode they may if its stream is known, since neighbours may have the rest, or for a short time
          * if it is unknown, since it may just have joined.
          */
@@ -264,7 +265,7 @@ public final class CausalOrder {
             if (source == null) {
                 return topology.isPartial() && waited < Limits.UNKNOWN_PUBLISHER_NANOS;
             }
-            return stream != null && (topology.isPartial() || !source.isGone());
+            return stream != null && (topology.isPartial() || !source.isGone() || stream.knownLast() > stream.last());
         }
     }
 }

@@ -73,6 +73,15 @@ final class Hole {
         return due - now <= 0 || (inFront && dueInFront - now <= 0);
     }
 
+    long firstAsked() {
+        return firstAsked;
+    }
+
+    /** Returns whether the response is probably queued behind earlier ones. */
+    boolean isQueued(ResponseTracker responses, long now) {
+        return responses.isQueued(lastAsked, timeout, now);
+    }
+
     /** Returns whether to request a single missing message again: often at first, then less often, but indefinitely. */
     boolean dueAlone(long now) {
         return now - lastAsked >= Math.max(Limits.LONE_RETRY_NANOS, (now - firstAsked) / Limits.LONE_RETRY_SHARE);

@@ -25,12 +25,14 @@ import org.jspecify.annotations.Nullable;
 final class Holes {
 
     private final Pacer pacer;
+    private final ResponseTracker responses;
     private final TreeMap<Long, Hole> unasked = new TreeMap<>();
     private final TreeMap<Long, Hole> asked = new TreeMap<>();
     private long askedMessages;
 
-    Holes(Pacer pacer) {
+    Holes(Pacer pacer, ResponseTracker responses) {
         this.pacer = pacer;
+        this.responses = responses;
     }
 
     boolean isEmpty() {
@@ -71,6 +73,7 @@ final class Holes {
         for (Hole hole = overlapping(holes, from, to); hole != null; hole = overlapping(holes, from, to)) {
             drop(hole);
             if (hole.asked()) {
+                responses.answered(hole.firstAsked(), now);
                 hole.progressed(now, pacer.retryNanos());
             }
             if (hole.from() < from) {
@@ -129,12 +132,14 @@ final class Holes {
     void askAgain(long now, Predicate<Range> request) {
         if (isOneMessage()) {
             Hole lone = asked.firstEntry().getValue();
-            if (!lone.due(now) && lone.dueAlone(now) && request.test(lone.range())) {
+            if (!lone.due(now) && lone.dueAlone(now) && !lone.isQueued(responses, now) && request.test(lone.range())) {
                 lone.askedAlone(now);
             }
         }
         List<Hole> overdue = new ArrayList<>();
-        asked.values().stream().filter(hole -> hole.due(now)).forEach(overdue::add);
+        asked.values().stream()
+                .filter(hole -> hole.due(now) && !hole.isQueued(responses, now))
+                .forEach(overdue::add);
         boolean many = overdue.size() > Limits.PULL_RANGES;
         for (int from = 0; from < overdue.size(); ) {
             int end = from + 1;

@@ -16,6 +16,8 @@ public final class InboundSource {
 
     private final Origin origin;
     private final TreeEdges edges = new TreeEdges();
+    private final ResponseTracker responses = new ResponseTracker();
+    private final ResponseTracker criticalResponses = new ResponseTracker();
     private final StreamIndex<InboundStream> streams = new StreamIndex<>();
     /** The positions of the streams that were evicted or refused; null until the first one. */
     private @Nullable IdleStreams idle;
@@ -23,6 +25,7 @@ public final class InboundSource {
     private @Nullable InboundStream latest;
     private String latestTopic = "";
     private boolean isGone;
+    private boolean isEnded;
     private long goneSince;
 
     InboundSource(Origin origin) {
@@ -36,6 +39,10 @@ public final class InboundSource {
     /** Returns this member's links in the publisher's tree. */
     TreeEdges edges() {
         return edges;
+    }
+
+    ResponseTracker responses(boolean isCritical) {
+        return isCritical ? criticalResponses : responses;
     }
 
     public @Nullable InboundStream find(String topic) {
@@ -123,6 +130,15 @@ public final class InboundSource {
         return isGone && now - goneSince >= nanos;
     }
 
+    /** Returns whether the publisher was present at or after the given time, and has not been given up since. */
+    public boolean isAwaitedSince(long time) {
+        return !isGone || (!isEnded && goneSince - time > 0);
+    }
+
+    void ended() {
+        isEnded = true;
+    }
+
     void left(long now) {
         if (!isGone) {
             isGone = true;
@@ -132,5 +148,6 @@ public final class InboundSource {
 
     void returned() {
         isGone = false;
+        isEnded = false;
     }
 }

@@ -16,7 +16,6 @@ import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.Range;
 import dev.grapevine.protocol.topics.stream.StreamId;
-import dev.grapevine.protocol.topics.stream.TreeEdges;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -48,29 +47,37 @@ public final class InboundStream extends KnownStream {
     private final DisseminationSettings settings;
     private final ReorderBuffer held;
     private final Holes holes;
+    private final ResponseTracker responses;
     private final StreamRequests requests;
     private final LargeMessages large;
     private final StreamProgress progress;
     private long knownLast;
+    private long evictedTo;
     private boolean isMuted;
 
     /**
      * Creates a stream that is not yet open.
      *
      * @param id its identity
-     * @param edges this member's links in the publisher's tree
+     * @param source its publisher
      * @param settings the limits
      * @param pacer the retry timeouts
      * @param budget the bytes shared by all reorder buffers
      * @param now the current time
      */
     InboundStream(
-            StreamId id, TreeEdges edges, DisseminationSettings settings, Pacer pacer, ByteBudget budget, long now) {
-        super(id, edges);
+            StreamId id,
+            InboundSource source,
+            DisseminationSettings settings,
+            Pacer pacer,
+            ByteBudget budget,
+            long now) {
+        super(id, source.edges());
+        this.responses = source.responses(isCritical());
         this.settings = settings;
         this.muteDue = now;
         this.held = new ReorderBuffer(settings.reorderMessages(), budget);
-        this.holes = new Holes(pacer);
+        this.holes = new Holes(pacer, responses);
         this.requests = new StreamRequests(this, settings, pacer, held, holes, now);
         this.large = new LargeMessages(this, settings, pacer, budget, held, holes);
         this.progress = new StreamProgress(
@@ -84,6 +91,10 @@ public final class InboundStream extends KnownStream {
     /** Returns the large messages that are announced but not settled. */
     LargeMessages large() {
         return large;
+    }
+
+    ResponseTracker responses() {
+        return responses;
     }
 
     StreamProgress progress() {
@@ -107,6 +118,11 @@ public final class InboundStream extends KnownStream {
     /** Returns whether nothing has arrived after the missing messages, which are thus known only from digests. */
     boolean lacksTail() {
         return held.isEmpty();
+    }
+
+    /** Returns whether complete messages wait for missing ones. */
+    public boolean hasBuffered() {
+        return held.firstWhole() != Long.MAX_VALUE;
     }
 
     /** Returns whether the start of the stream for this member is known. */
@@ -285,6 +301,13 @@ public final class InboundStream extends KnownStream {
     /** Delivers what a completed large message unblocks. */
     void arrived(long now, Effects out) {
         progress.drain(now, out);
+        evicted(evictedTo, now, out);
+    }
+
+    /** Gives up what the publisher has evicted, but only after the running transfers, which it may still serve. */
+    void evicted(long to, long now, Effects out) {
+        evictedTo = Math.max(evictedTo, to);
+        abandon(Math.min(evictedTo, large.first(Transfer::isRunning) - 1), now, out);
     }
 
     /** Records the arrival of a chunk. */
@@ -331,7 +354,7 @@ public final class InboundStream extends KnownStream {
     void learn(StreamState state, long now, Effects out) {
         onAdvertised(state.start(), state.last(), settings.pullDelay().toNanos(), now, out);
         // Requested messages may still be in flight, so leave them to the response.
-        long asked = Math.min(holes.firstAsked(), large.firstUnfinished());
+        long asked = Math.min(holes.firstAsked(), large.first(Transfer::isUnfinished));
         abandon(Math.min(state.retained(), asked) - 1, now, out);
     }
 

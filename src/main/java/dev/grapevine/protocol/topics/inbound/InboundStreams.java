@@ -329,7 +329,7 @@ public final class InboundStreams {
             return; // only large messages are requested before a stream is open
         }
         if (from.equals(answer.origin()) && (by == null || stream.asksPublisher)) {
-            stream.abandon(answer.to(), now, out);
+            stream.evicted(answer.to(), now, out);
         } else if (by != null && answer.from() <= stream.next() && stream.next() <= answer.to()) {
             repair.refused(stream, by, answer.to(), now, out);
         }
@@ -351,6 +351,9 @@ public final class InboundStreams {
 
     /** Applies the start positions that the first neighbours sent for a publisher that is now in the view. */
     public void memberPresent(Origin publisher, long now, Effects out) {
+        if (isPresent.test(publisher)) {
+            table.departed().remove(publisher);
+        }
         if (topology.isPartial()) {
             applyPendingStarts(publisher, now, out);
         }
@@ -408,6 +411,11 @@ public final class InboundStreams {
         }
     }
 
+    public void memberGone(Origin member, long now, Effects out) {
+        table.memberGone(member, now, out);
+        transfers.memberGone(member);
+    }
+
     /** Looks for a new parent in a publisher's tree. */
     public void orphaned(Origin publisher, TreeEdges edges, Effects out) {
         tree.orphaned(publisher, edges, allowance, out);
@@ -417,6 +425,12 @@ public final class InboundStreams {
     public Map<String, Long> next(Origin member) {
         InboundSource source = table.source(member);
         return source == null ? Map.of() : source.next();
+    }
+
+    /** Returns whether one of a publisher's selected streams has messages that are missing or queued for fetching. */
+    public boolean isBehind(Origin publisher, Predicate<String> names) {
+        Predicate<InboundStream> which = stream -> stream.origin().equals(publisher) && names.test(stream.topic());
+        return repairQueue.anyIncomplete(which) || transfers.anyQueued(which);
     }
 
     /** Returns whether no message is missing or being fetched. */

@@ -137,7 +137,7 @@ public final class InboundTable {
         int index = indexes.nextClearBit(0);
         indexes.set(index);
         StreamId place = new StreamId(origin, topic, index, everKnown);
-        InboundStream stream = new InboundStream(place, source.edges(), settings, pacer, budget, now);
+        InboundStream stream = new InboundStream(place, source, settings, pacer, budget, now);
         long idleLast = source.idleLast(topic);
         if (idleLast > 0) {
             stream.resumeAfter(idleLast);
@@ -221,12 +221,9 @@ public final class InboundTable {
         departed.remove(source.origin());
     }
 
-    /** Handles a departure. A full mesh ends the member's streams; in partial-view mode neighbours may repair them. */
-    public void memberGone(Origin member, long now, Effects out) {
+    /** Handles a departure. The member's missing messages remain so until its streams are ended. */
+    void memberGone(Origin member, long now, Effects out) {
         InboundSource source = source(member);
-        if (source != null && !topology.isPartial()) {
-            end(source, now, out);
-        }
         if (source != null) {
             left(source, now, out);
         }
@@ -270,10 +267,19 @@ public final class InboundTable {
         latest = null;
     }
 
-    /** Ends all streams of a publisher, and evicts those with no state worth keeping. */
-    void end(InboundSource source, long now, Effects out) {
+    /** Ends the selected streams of a publisher, except in partial-view mode, where neighbours may repair them. */
+    public void end(Origin publisher, Predicate<InboundStream> which, long now, Effects out) {
+        InboundSource source = source(publisher);
+        if (source != null && !topology.isPartial()) {
+            end(source, which, now, out);
+        }
+    }
+
+    /** Ends streams, and evicts those with no state worth keeping. */
+    private void end(InboundSource source, Predicate<InboundStream> which, long now, Effects out) {
+        source.ended();
         for (InboundStream stream : List.copyOf(source.streams())) {
-            if (!stream.end(now, out)) {
+            if (which.test(stream) && !stream.end(now, out)) {
                 source.remove(stream);
                 forget(stream);
             }
@@ -282,7 +288,7 @@ public final class InboundTable {
 
     /** Ends the streams of all departed publishers. */
     void endGone(long now, Effects out) {
-        gone.forEach(source -> end(source, now, out));
+        gone.forEach(source -> end(source, stream -> true, now, out));
         gone.stream().filter(source -> source.streams().isEmpty()).toList().forEach(this::keepPositions);
     }
 
@@ -304,7 +310,7 @@ public final class InboundTable {
     }
 
     private void evictStreams(InboundSource source, long now, Effects out) {
-        end(source, now, out);
+        end(source, stream -> true, now, out);
         for (InboundStream stream : List.copyOf(source.streams())) {
             source.remove(stream);
             if (!stream.isMuted()) { // a muted position may be far behind

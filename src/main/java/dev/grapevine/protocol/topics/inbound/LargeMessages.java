@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -153,10 +154,10 @@ final class LargeMessages {
         }
     }
 
-    /** Returns the sequence of the first running or queued transfer, or {@link Long#MAX_VALUE} if there is none. */
-    long firstUnfinished() {
+    /** Returns the sequence of the first matching transfer, or {@link Long#MAX_VALUE} if there is none. */
+    long first(Predicate<Transfer> which) {
         for (Transfer transfer : transfers.values()) {
-            if (transfer.isUnfinished()) {
+            if (which.test(transfer)) {
                 return transfer.sequence();
             }
         }

@@ -6,6 +6,7 @@ import dev.grapevine.protocol.topics.stream.RequestBudget;
 import dev.grapevine.protocol.topics.stream.Topology;
 import dev.grapevine.protocol.topics.stream.TreeDigestSender;
 import java.util.ArrayDeque;
+import java.util.function.Predicate;
 
 /**
  * A round-robin queue of the streams that lack messages or their start. Each sends requests within the budget per tick:
@@ -28,6 +29,10 @@ final class RepairQueue {
 
     boolean isEmpty() {
         return streams.isEmpty();
+    }
+
+    boolean anyIncomplete(Predicate<InboundStream> which) {
+        return streams.stream().anyMatch(stream -> stream.isIncomplete() && which.test(stream));
     }
 
     /** Follows up a change to a stream: sends due requests, queues it for retries, and schedules digests. */

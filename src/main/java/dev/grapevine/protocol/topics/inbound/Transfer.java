@@ -43,6 +43,7 @@ public final class Transfer implements BufferEntry {
     private boolean hasProgressed;
     private boolean isOver;
     private long reserved;
+    private long begunAt;
     private long progressAt;
     private long measuredAt;
     private int receivedThen;
@@ -211,6 +212,7 @@ public final class Transfer implements BufferEntry {
     void begin(long now) {
         isRunning = true;
         hasProgressed = false;
+        begunAt = now;
         progressAt = now;
         measure(now);
         if (chunks.length == 0) {
@@ -241,7 +243,8 @@ public final class Transfer implements BufferEntry {
     }
 
     boolean isStalled(long now) {
-        return now - progressAt >= timeout;
+        return now - progressAt >= timeout
+                && !(stream.origin().equals(holder()) && stream.responses().isQueued(progressAt, timeout, now));
     }
 
     /**
@@ -327,6 +330,7 @@ public final class Transfer implements BufferEntry {
         received += chunk.bytes().length();
         progressAt = now;
         hasProgressed = true;
+        stream.responses().answered(begunAt, now);
         if (received - receivedThen >= Limits.SLOW_BYTES) {
             measure(now);
         }

@@ -13,9 +13,12 @@ import dev.grapevine.protocol.topics.stream.ByteBudget;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Range;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +59,10 @@ final class TransferScheduler {
     private final Owner owner;
     private final Set<Transfer> running = new LinkedHashSet<>();
     private final ArrayDeque<InboundStream> waiting = new ArrayDeque<>();
+
+    /** The number of chunks that each peer was asked for and has not sent, including those of abandoned requests. */
+    private final Map<Origin, Long> unanswered = new HashMap<>();
+
     private @Nullable Transfer overBudget;
 
     TransferScheduler(ByteBudget budget, Owner owner) {
@@ -66,6 +73,11 @@ final class TransferScheduler {
     /** Returns whether no transfer is running or queued. */
     boolean isIdle() {
         return running.isEmpty() && waiting.isEmpty();
+    }
+
+    boolean anyQueued(Predicate<InboundStream> which) {
+        return waiting.stream()
+                .anyMatch(stream -> which.test(stream) && stream.large().firstWaiting() != null);
     }
 
     /** Adds a holder for an announcement that the stream has accepted, and starts the transfer if possible. */
@@ -164,9 +176,10 @@ final class TransferScheduler {
         }
     }
 
-    private static void ask(Transfer transfer, Origin holder, Effects out) {
+    private void ask(Transfer transfer, Origin holder, Effects out) {
         for (ChunkRequest next = transfer.next(holder); next != null; next = transfer.next(holder)) {
             out.add(new Effect.Send(holder, Lane.CONTROL, next));
+            unanswered.merge(holder, 1L, Long::sum);
         }
     }
 
@@ -177,16 +190,22 @@ final class TransferScheduler {
         }
     }
 
-    /** Handles a chunk, and returns its transfer, or null if the chunk was rejected. */
+    /** Handles a chunk, and returns its transfer, or null if the chunk was discarded. */
     @Nullable Transfer chunk(Origin from, Chunk chunk, @Nullable InboundStream stream, long now, Effects out) {
         Transfer transfer = stream == null ? null : stream.large().find(chunk.sequence());
-        if (stream == null || transfer == null || transfer.isWhole() || !transfer.wasAsked(from)) {
-            reject(RejectReason.UNREQUESTED_CHUNK, from, "Unrequested chunk of message " + chunk.sequence(), out);
+        boolean isAnswer = unanswered.containsKey(from);
+        unanswered.computeIfPresent(from, (peer, count) -> count > 1 ? count - 1 : null);
+        if (transfer == null
+                || transfer.isWhole()
+                || !transfer.wasAsked(from)
+                || (transfer.fits(chunk) && transfer.has(chunk))) {
+            if (!isAnswer) { // a slow peer answers both a request and its repetition
+                reject(RejectReason.UNREQUESTED_CHUNK, from, "Unrequested chunk of message " + chunk.sequence(), out);
+            }
         } else if (!transfer.fits(chunk)) {
             String detail = "Invalid chunk of " + chunk.bytes().length() + " bytes at offset " + chunk.offset();
             reject(RejectReason.INVALID_RANGE, from, detail, out);
-        } else if (transfer.has(chunk)) {
-            reject(RejectReason.UNREQUESTED_CHUNK, from, "Duplicate chunk at offset " + chunk.offset(), out);
+
         } else if (!resumed(transfer, from, now) || !fitsBudget(transfer, chunk)) {
             String detail = "Chunk of message " + chunk.sequence() + " dropped: the reorder buffer is full";
             reject(RejectReason.REORDER_OVERFLOW, from, detail, out);
@@ -266,6 +285,10 @@ final class TransferScheduler {
         if (stream.awaitsTransfers) {
             begin(now, out);
         }
+    }
+
+    void memberGone(Origin member) {
+        unanswered.remove(member);
     }
 
     private void withdraw(Transfer transfer, Origin by, long goneTo, long now, Effects out) {

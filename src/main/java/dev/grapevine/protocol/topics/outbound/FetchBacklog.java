@@ -4,43 +4,34 @@ import dev.grapevine.protocol.topics.stream.KnownStream;
 import dev.grapevine.protocol.topics.stream.Limits;
 import java.util.ArrayDeque;
 import java.util.Iterator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the large messages that were announced to one peer and that it has yet to fetch, so that publishers get
  * backpressure before those messages are evicted from the retained window.
  *
- * <p>A peer is <em>lagging</em>, and delays no publisher, if it fetches nothing for {@link Limits#UNFETCHED_NANOS}, or
- * less than {@link Limits#MIN_FETCHED_BYTES} in that time while another peer has caught up. Only backlog bytes count,
- * so fetching other messages repeatedly gains no time. A lagging peer is not tracked until it speeds up or fetches the
- * newest message.
+ * <p>A peer that fetches none of its backlog for {@link Limits#UNFETCHED_NANOS} is not tracked until it fetches again.
  */
 final class FetchBacklog {
 
     private final ArrayDeque<Message> messages = new ArrayDeque<>();
-    private @Nullable Message newest;
-    private long bytes;
-    private long busySince;
-    private long fetchedAt;
-    private long fetchedBytes;
-    private boolean isLagging;
 
-    /** Whether the peer emptied its backlog at some point since the last check; false if nothing was announced. */
-    private boolean wasCaughtUp;
+    private long bytes;
+
+    private long fetchedAt;
+    private boolean isSuspended;
 
     /** Adds an announced message to the backlog. */
     void announced(KnownStream stream, long sequence, int length, long now) {
-        newest = new Message(stream, sequence, length);
-        if (isLagging) {
+        if (isSuspended) {
             return;
         }
         if (messages.isEmpty()) {
-            busySince = now;
+
             fetchedAt = now;
         } else if (messages.size() == Limits.UNFETCHED_MESSAGES) {
             bytes -= messages.remove().left;
         }
-        messages.add(newest);
+        messages.add(new Message(stream, sequence, length));
         bytes += length;
     }
 
@@ -49,14 +40,9 @@ final class FetchBacklog {
      * earlier ones that it never requested here.
      */
     void fetched(KnownStream stream, long sequence, int length, long now) {
-        if (newest != null && newest.isOf(stream, sequence)) {
-            isLagging = false;
-        }
-        long done = settle(stream, sequence, length);
-        fetchedBytes += isLagging ? length : done;
-        if (done > 0) {
+        isSuspended = false;
+        if (settle(stream, sequence, length) > 0) {
             fetchedAt = now;
-            wasCaughtUp |= messages.isEmpty();
         }
     }
 
@@ -79,10 +65,9 @@ final class FetchBacklog {
     void clear() {
         messages.clear();
         bytes = 0;
-        wasCaughtUp = false;
     }
 
-    /** Returns how many bytes the peer has yet to fetch, or 0 if it is lagging. */
+    /** Returns how many bytes the peer has yet to fetch, or 0 if it has stalled. */
     long bytes(long now) {
         return isStalled(now) ? 0 : bytes;
     }
@@ -95,27 +80,9 @@ final class FetchBacklog {
         return messages.isEmpty();
     }
 
-    /** Returns whether the peer emptied its backlog at some point since the last check. */
-    boolean wasCaughtUp() {
-        return wasCaughtUp;
-    }
-
-    /**
-     * Decides whether the peer is lagging.
-     *
-     * @param since the time of the previous check
-     * @param anyCaughtUp whether any peer emptied its backlog since then
-     * @param now the current time
-     */
-    void checkLag(long since, boolean anyCaughtUp, long now) {
-        boolean isSlow = fetchedBytes < Limits.MIN_FETCHED_BYTES;
-        boolean isBusyThroughout = busySince - since <= 0;
-        fetchedBytes = 0;
-        wasCaughtUp &= messages.isEmpty();
-        if (isLagging) {
-            isLagging = isSlow;
-        } else if (!messages.isEmpty() && (isStalled(now) || (isSlow && anyCaughtUp && isBusyThroughout))) {
-            isLagging = true;
+    void tick(long now) {
+        if (!messages.isEmpty() && isStalled(now)) {
+            isSuspended = true;
             clear();
         }
     }
@@ -130,10 +97,6 @@ final class FetchBacklog {
             this.stream = stream;
             this.sequence = sequence;
             this.left = left;
-        }
-
-        boolean isOf(KnownStream other, long number) {
-            return stream == other && sequence == number;
         }
 
         /**

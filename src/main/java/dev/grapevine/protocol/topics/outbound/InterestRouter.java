@@ -173,13 +173,17 @@ public final class InterestRouter {
     private void findBehind(long now) {
         behind.clear();
         for (RemoteReader reader : readers.linked()) {
-            ReaderInterest interest = reader.interest();
-            long limit = position - retainedBytes / 2;
-            if (interest.oldestNeeded(Long.MAX_VALUE, now) < limit
-                    && interest.oldestNeeded(PROBE_NANOS + 2 * roundTrip(reader), now) < limit) {
-                behind.add(interest);
+            if (isBehind(reader, now) && !readers.isSkipped(reader)) {
+                behind.add(reader.interest());
             }
         }
+    }
+
+    boolean isBehind(RemoteReader reader, long now) {
+        ReaderInterest interest = reader.interest();
+        long limit = position - retainedBytes / 2;
+        return interest.oldestNeeded(Long.MAX_VALUE, now) < limit
+                && interest.oldestNeeded(PROBE_NANOS + 2 * roundTrip(reader), now) < limit;
     }
 
     private long roundTrip(RemoteReader reader) {

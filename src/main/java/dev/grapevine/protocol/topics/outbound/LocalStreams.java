@@ -32,6 +32,7 @@ import dev.grapevine.protocol.topics.stream.TreeEdges;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The publishing side of topics: sends this member's streams, and serves the peers that read them. */
@@ -55,8 +56,7 @@ public final class LocalStreams {
     private final InterestRouter interest;
     private final StartOrderResolver startOrder;
     private long bytesSinceTick;
-    private boolean isCheckingLag;
-    private long lagCheckedAt;
+
     private long announcedAt;
 
     /** When a peer last requested messages, or linked after it may have missed some. */
@@ -75,11 +75,12 @@ public final class LocalStreams {
             Pacer pacer,
             BroadcastTree tree,
             TreeDigestSender digests,
-            StartOrderResolver startOrder) {
+            StartOrderResolver startOrder,
+            Predicate<Publications> isOwed) {
         this.self = self;
         this.topology = topology;
         this.zones = new ZoneRelays(self);
-        this.window = new RetainedWindow(settings.retainedBytes());
+        this.window = new RetainedWindow(settings.retainedBytes(), isOwed);
         this.streams = new LocalStreamTable(self, settings.maxStreams(), window);
         this.histories = new HistoryPages(streams);
         this.maxUnfetched =
@@ -204,10 +205,7 @@ public final class LocalStreams {
 
     /** Announces a large message instead of pushing it; peers that lack it fetch it. */
     private void announce(LocalStream stream, Publications run, long now, Effects out) {
-        if (!isCheckingLag) {
-            isCheckingLag = true;
-            lagCheckedAt = now;
-        }
+
         announcedAt = now;
         int length = run.payloads().get(0).length();
         Bytes headers = HeaderedBytes.headersOf(run.payloads().get(0));
@@ -238,10 +236,21 @@ public final class LocalStreams {
 
     /** Returns whether another large message can be retained without evicting one that a peer has yet to fetch. */
     public boolean hasRoomForLarge(long now) {
-        return unfetched(now) <= maxUnfetched;
+        return readers.linked().stream()
+                .allMatch(peer -> peer.unfetched().bytes(now) <= maxUnfetched || readers.isSkipped(peer));
     }
 
-    /** Returns the largest fetch backlog in bytes among the peers that are not lagging. */
+    /** Returns whether publishers would have to wait for a peer to fetch retained messages. */
+    public boolean isFetching(Origin peer, long now) {
+        RemoteReader reader = readers.linked(peer);
+        return reader != null && (reader.unfetched().bytes(now) > maxUnfetched || interest.isBehind(reader, now));
+    }
+
+    public void setSkipCheck(Predicate<Origin> isSkipped) {
+        readers.setSkipCheck(isSkipped);
+    }
+
+    /** Returns the largest fetch backlog in bytes among the peers that have not stalled. */
     public long unfetched(long now) {
         long max = 0;
         for (RemoteReader peer : readers.linked()) {
@@ -250,7 +259,7 @@ public final class LocalStreams {
         return max;
     }
 
-    /** Returns whether a large message was announced recently, and a peer that is not lagging has some to fetch. */
+    /** Returns whether a large message was announced recently, and a peer that has not stalled has some to fetch. */
     public boolean isFetchingRecent(long now) {
         return unfetched(now) > 0 && now - announcedAt < RECENT_NANOS;
     }
@@ -516,7 +525,7 @@ public final class LocalStreams {
             return;
         }
         isIdle = bytesSinceTick == 0;
-        checkLag(now);
+
         long repairBytes =
                 Math.min(Limits.MAX_REPAIR_BYTES_PER_TICK, Limits.REPAIR_BYTES_PER_TICK + 2 * bytesSinceTick);
         bytesSinceTick = 0;
@@ -535,19 +544,6 @@ public final class LocalStreams {
         if (!due.isEmpty()) {
             schedule.sent(told, now);
         }
-    }
-
-    /** Determines which peers fetch large messages too slowly to be waited for. */
-    private void checkLag(long now) {
-        if (!isCheckingLag || now - lagCheckedAt < Limits.UNFETCHED_NANOS) {
-            return;
-        }
-        boolean anyCaughtUp =
-                readers.linked().stream().anyMatch(peer -> peer.unfetched().wasCaughtUp());
-        for (RemoteReader peer : readers.linked()) {
-            peer.unfetched().checkLag(lagCheckedAt, anyCaughtUp, now);
-        }
-        lagCheckedAt = now;
     }
 
     private long sendDigest(RemoteReader peer, Collection<LocalStream> told, Effects out) {

@@ -11,6 +11,8 @@ import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.topics.stream.KnownStream;
 import dev.grapevine.protocol.topics.stream.Limits;
 import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,12 @@ final class PendingChunks {
     private final FetchBacklog unfetched;
     private final ArrayDeque<Pending> pending = new ArrayDeque<>();
 
+    /**
+     * The local messages that the peer is fetching, which outlast their eviction. A peer that is a whole window behind
+     * always fetches the oldest message, and would otherwise complete none.
+     */
+    private final Map<MessageId, Bytes> pinned = new LinkedHashMap<>();
+
     PendingChunks(Origin peer, FetchBacklog unfetched) {
         this.peer = peer;
         this.unfetched = unfetched;
@@ -34,6 +42,7 @@ final class PendingChunks {
 
     void clear() {
         pending.clear();
+        pinned.clear();
     }
 
     /** Queues a request; returns false if too many are pending. */
@@ -59,7 +68,7 @@ final class PendingChunks {
         long cost = 0;
         for (int left = pending.size(); left > 0; left--) {
             Pending next = pending.remove();
-            DisseminationFrame answer = cost < allowance ? next.answer() : null;
+            DisseminationFrame answer = cost < allowance ? answer(next) : null;
             if (answer == null) {
                 if (now - next.since < Limits.MAX_BACKOFF_NANOS) {
                     pending.add(next);
@@ -74,6 +83,29 @@ final class PendingChunks {
         }
         return cost;
     }
+
+    private @Nullable DisseminationFrame answer(Pending next) {
+        ChunkRequest request = next.request;
+        MessageId id = new MessageId(next.stream, request.sequence());
+        Bytes message = pinned.remove(id);
+        if (message == null && next.stream instanceof LocalStream) {
+            message = next.stream.runs().large(request.sequence());
+        }
+        long end = request.offset() + (long) request.length();
+        if (message == null || end > message.length()) {
+            return next.answer();
+        }
+        if (end < message.length()) {
+            pinned.put(id, message);
+        }
+        if (pinned.size() > Limits.TRANSFERS_PER_PEER) {
+            pinned.remove(pinned.keySet().iterator().next());
+        }
+        Bytes part = message.slice(request.offset(), request.length());
+        return new Chunk(request.origin(), request.topic(), request.sequence(), request.offset(), part);
+    }
+
+    private record MessageId(KnownStream stream, long sequence) {}
 
     private record Pending(KnownStream stream, ChunkRequest request, long since) {
         /** Returns the chunk or an {@code Unavailable} response, or null while the chunk has yet to arrive. */

@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,11 +36,21 @@ final class Readers {
     /** The most recently removed members. One that returns with the same epoch keeps its start positions. */
     private final Map<Origin, StreamStarts> removed = new LinkedHashMap<>();
 
+    private Predicate<Origin> isSkipped = peer -> false;
+
     Readers(Topology topology, LocalStreamTable streams, RetainedWindow window, RepairBudget repairs) {
         this.topology = topology;
         this.streams = streams;
         this.window = window;
         this.repairs = repairs;
+    }
+
+    void setSkipCheck(Predicate<Origin> check) {
+        isSkipped = check;
+    }
+
+    boolean isSkipped(RemoteReader reader) {
+        return isSkipped.test(reader.origin());
     }
 
     /** Returns the linked readers. */

@@ -142,6 +142,7 @@ public final class RemoteReader {
     /** Renews the allowance, and serves pending requests within it. */
     void tick(long repairBytes, long now, Effects out) {
         allowance = repairBytes;
+        unfetched.tick(now);
         if (!pending.isEmpty()) {
             serve(out);
         }

@@ -289,7 +289,7 @@ final class ReplayCursor {
                 wanted = runs.contains(next) ? 0 : Math.min(wanted, runs.firstFrom(next) - 1);
             }
             if (wanted >= next && next >= retained) {
-                pull.prefetch(stream, new Range(next, wanted), now, out);
+                pull.prefetch(replay, stream, new Range(next, wanted), now, out);
             }
         }
         return pull.isInFlight();
@@ -430,7 +430,7 @@ final class ReplayCursor {
         return pull.isOverdue(now)
                 || (next == 0 && seek != null && seek.isOverdue(now))
                 || (awaitsReport() && sources.find(origin, name) == null)
-                || sources.isAway(origin, name);
+                || sources.isAway(replay, origin, name);
     }
 
     private void noteIfStuck(long now) {

@@ -77,7 +77,7 @@ final class ReplayFetcher {
         if (sources.isOwn(origin)) {
             return missing.to();
         }
-        return sources.isAway(origin, name) ? 0 : askOthers(replay, stream, missing, now, out);
+        return sources.isAway(replay, origin, name) ? 0 : askOthers(replay, stream, missing, now, out);
     }
 
     private void unanswered(long next, long now) {
@@ -110,9 +110,9 @@ final class ReplayFetcher {
     }
 
     /** Requests a range from the publisher before it is needed. */
-    void prefetch(@Nullable KnownStream stream, Range range, long now, Effects out) {
+    void prefetch(ReplaySession replay, @Nullable KnownStream stream, Range range, long now, Effects out) {
         Neighbour publisher = sources.neighbours().get(origin);
-        if (publisher != null && !isWaiting() && !sources.isAway(origin, name)) {
+        if (publisher != null && !isWaiting() && !sources.isAway(replay, origin, name)) {
             isPrefetch = true;
             send(publisher, stream, range, now, out);
         }

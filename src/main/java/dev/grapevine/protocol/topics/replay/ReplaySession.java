@@ -73,6 +73,10 @@ final class ReplaySession {
         return survey;
     }
 
+    long startedAt() {
+        return startedAt;
+    }
+
     long sinceStart(long time) {
         return time - startedAt;
     }

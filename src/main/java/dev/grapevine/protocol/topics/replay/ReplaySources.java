@@ -194,12 +194,12 @@ public final class ReplaySources {
      * Returns whether a stream cannot be fetched for now: no source is linked, although one may reconnect, or it is
      * being resumed, and would take what is fetched for live messages.
      */
-    boolean isAway(Origin publisher, String name) {
+    boolean isAway(ReplaySession replay, Origin publisher, String name) {
         if (isOwn(publisher) || topology.isPartial()) {
             return topology.isPartial() && neighbours.isEmpty();
         } else if (!neighbours.contains(publisher)) {
             InboundSource source = inbound.table().source(publisher);
-            return source != null && !source.isGone();
+            return source != null && source.isAwaitedSince(replay.startedAt());
         }
         InboundStream stream = inbound.table().find(publisher, name);
         return stream != null && stream.isMuted();

@@ -37,7 +37,7 @@ final class ReplayStartFinder {
     /** Sends the queries that are due, and returns whether the search has ended. */
     boolean isOver(ReplaySession replay, ReplaySources sources, KnownStream stream, long now, Effects out) {
         if (tries == 0) {
-            if (sources.isAway(stream.origin(), stream.topic())) {
+            if (sources.isAway(replay, stream.origin(), stream.topic())) {
                 return false;
             }
             unanswered.or(sources.whoMayRetain(stream));

@@ -69,9 +69,6 @@ public final class Limits {
     /** How long a peer that fetches nothing may delay the publishers of large messages. */
     public static final long UNFETCHED_NANOS = 1_000_000_000L;
 
-    /** What a peer must fetch in that time to keep delaying publishers while another peer has caught up. */
-    public static final long MIN_FETCHED_BYTES = 256 << 10;
-
     /** Maximum unfetched messages tracked per peer; the oldest is dropped first. */
     public static final int UNFETCHED_MESSAGES = 64;
 

@@ -17,6 +17,9 @@ public final class RetainedRuns {
 
     private static final @Nullable Publications[] NONE = {};
 
+    /** How many of the oldest runs are in the reserve of the {@link RetainedWindow}. */
+    int reserved;
+
     private @Nullable Publications[] ring = NONE;
 
     /** When each run of the ring was added. */
@@ -103,7 +106,7 @@ public final class RetainedRuns {
     }
 
     /** Returns the large message at a sequence, or null if it is not retained or not large. */
-    @Nullable Bytes large(long sequence) {
+    public @Nullable Bytes large(long sequence) {
         if (size == 0 || sequence < first) {
             return null;
         }
@@ -131,12 +134,28 @@ public final class RetainedRuns {
         return true;
     }
 
+    /** Returns the bytes that are charged for what is left of a run. */
+    long cost(int position) {
+        Publications run = run(position);
+        return run.payloads().stream()
+                .skip(Math.max(0, first - run.first()))
+                .mapToLong(Limits::cost)
+                .sum();
+    }
+
+    /** Evicts the oldest run, and returns the bytes that it was charged. */
+    long evictRun() {
+        long cost = cost(0);
+        first = run(0).last();
+        evictOldest();
+        return cost;
+    }
+
     /** Evicts all messages, and returns the bytes that they were charged. */
     long clear() {
         long cost = 0;
         while (size > 0) {
-            cost += Limits.cost(oldest());
-            evictOldest();
+            cost += evictRun();
         }
         ring = NONE;
         head = 0;
@@ -204,7 +223,7 @@ public final class RetainedRuns {
         return low;
     }
 
-    private Publications run(int position) {
+    Publications run(int position) {
         return Objects.requireNonNull(ring[(head + position) & (ring.length - 1)]);
     }
 

@@ -35,7 +35,6 @@ import dev.grapevine.protocol.topics.stream.DigestBatch;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.StreamId;
-import dev.grapevine.protocol.topics.stream.TreeEdges;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -262,7 +261,7 @@ class HostileInputTest {
     private static InboundStream stream(DisseminationSettings settings) {
         InboundStream stream = new InboundStream(
                 new StreamId(ANN, NEWS, 0, 0),
-                new TreeEdges(),
+                new InboundSource(ANN),
                 settings,
                 new Pacer(settings, new SplittableRandom(1)),
                 new ByteBudget(settings.reorderBytes()),

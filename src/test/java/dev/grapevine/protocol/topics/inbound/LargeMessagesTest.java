@@ -261,7 +261,10 @@ class LargeMessagesTest {
         announce(ANN, ANN, 3, LARGE);
         node.receive(4, 4);
 
-        assertThat(node.receive(ANN, new Unavailable(ANN, NEWS, 3, 3))).contains(gap(ANN, 2, 3), deliver(ANN, 4, 4));
+        assertThat(node.receive(ANN, new Unavailable(ANN, NEWS, 3, 3)))
+                .as("message 2 may still be served")
+                .noneMatch(Effect.Gap.class::isInstance);
+        assertThat(node.receive(ANN, new Unavailable(ANN, NEWS, 2, 2))).contains(gap(ANN, 2, 3), deliver(ANN, 4, 4));
         assertThat(sends(node.after(Duration.ofSeconds(60)))).isEmpty();
     }
 
@@ -464,7 +467,7 @@ class LargeMessagesTest {
             member.receive(ANN, chunk(DAN, 1, LARGER, i));
         }
         for (int i = 0; i < 4; i++) {
-            assertRejected(member.receive(BEN, chunk(DAN, 1, LARGER, i)), RejectReason.UNREQUESTED_CHUNK);
+            assertThat(member.receive(BEN, chunk(DAN, 1, LARGER, i))).isEmpty();
         }
 
         assertThat(member.receive(BEN, chunk(DAN, 1, LARGER, 4)))
@@ -589,29 +592,6 @@ class LargeMessagesTest {
         fetch(ANN, 1, huge, 0, 30);
         node.after(Duration.ofMillis(50));
         assertThat(node.untilTick()).isPositive();
-    }
-
-    @Test
-    void whoFetchesLittleWhileAnotherHasFetchedAllHoldsUpNobodyUntilItIsFasterOrFetchesTheNewest() {
-        node.linkUp(ANN);
-        node.linkUp(BEN);
-        Bytes huge = content(30 * CHUNK);
-        node.publish(NEWS, List.of(huge));
-        fetch(ANN, 1, huge, 0, 30);
-        for (int second = 0; second < 2; second++) {
-            fetch(BEN, 1, huge, second, second + 1);
-            assertThat(node.hasRoomForLarge()).as("Ben may be at it").isFalse();
-            quarters();
-        }
-        assertThat(node.hasRoomForLarge()).as("Ben lags").isTrue();
-
-        node.publish(NEWS, List.of(huge));
-        fetch(ANN, 2, huge, 0, 30);
-        fetch(BEN, 1, huge, 2, 3);
-        assertThat(node.hasRoomForLarge()).as("Ben lags still").isTrue();
-        fetch(BEN, 2, huge, 0, 1);
-        node.publish(NEWS, List.of(huge));
-        assertThat(node.hasRoomForLarge()).as("Ben fetches the newest").isFalse();
     }
 
     @Test
