@@ -136,7 +136,7 @@ public final class NodeCore {
                 lifecycle, stores, new DepartureView(), settings.antiEntropy().handOverTimeout());
         this.calls = new CallCore(
                 self, settings.dissemination().maxPayloadBytes(), new CallsClusterView(), random, this::reachOrEmit);
-        this.relays = new RelayRouter(self, linked, links, topics, calls, capabilities);
+        this.relays = new RelayRouter(self, linked, links, topics, new RouteListener(), capabilities);
         this.responders = new ResponderIndex(self.origin(), stores, calls);
         this.tuner = new GossipTuner(settings, swim, rumors, topics, now);
     }
@@ -351,6 +351,10 @@ public final class NodeCore {
         relays.linkChanged(change, latest, out);
     }
 
+    public boolean hasHealthyLink(Origin peer) {
+        return links.state(peer) == LinkState.HEALTHY;
+    }
+
     /** Returns the status of the link to each peer, given the bytes in its outboxes. */
     public List<LinkStatus> links(ToLongFunction<Origin> backlog) {
         return links.statuses(backlog);
@@ -504,6 +508,7 @@ public final class NodeCore {
         monitor.linkUp(peer, now);
         overlay.linkUp(up.peer(), up.dialled(), now, out);
         links.linkUp(up.peer(), swim.status(peer) == MemberStatus.DEAD);
+        relays.updateZone(peer);
         swim.linkUp(up.peer(), up.dialled() != null, now, fromSwim(now));
         if (swim.status(peer) == MemberStatus.LEFT) {
             overlay.departing(peer, out);
@@ -695,6 +700,27 @@ public final class NodeCore {
     /** Visits each key of a store with its visible value, in key order. */
     public void forEachEntry(String store, BiConsumer<Bytes, Bytes> visitor) {
         stores.forEachEntry(store, visitor);
+    }
+
+    private final class RouteListener implements RelayRouter.Listener {
+
+        @Override
+        public void opened(Member member) {
+            stores.greet(member.origin(), latest, out);
+            stores.linkUp(member.origin(), latest, out);
+            calls.linkUp(member, true);
+        }
+
+        @Override
+        public void closed(Origin member) {
+            stores.linkDown(member, latest, out);
+            calls.linkDown(member);
+        }
+
+        @Override
+        public void received(Origin sender, Frame frame) {
+            receive(sender, frame, latest);
+        }
     }
 
     private final class DepartureView implements LeaveCoordinator.Cluster {

@@ -3,8 +3,6 @@ package dev.grapevine.protocol;
 import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
-import dev.grapevine.protocol.calls.CallCore;
-import dev.grapevine.protocol.frame.CallSegment;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
@@ -25,13 +23,22 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes messages and calls to present members whose link is missing or stalled, for example because of a firewall or
+ * Routes traffic to present members whose link is missing or stalled, for example because of a firewall or
  * NAT. In a full mesh every publisher sends directly to every member, so two such members would never receive each
  * other's messages. A route goes through a peer that is linked to both. Candidate relays are tried in turn.
  *
  * <p>In partial-view mode messages are forwarded anyway, so no routes are used.
  */
 final class RelayRouter {
+
+    /** Connects stores and calls to the routes that carry more than topics, which those of older releases do not. */
+    interface Listener {
+        void opened(Member member);
+
+        void closed(Origin member);
+
+        void received(Origin sender, Frame frame);
+    }
 
     /** The time to wait for the first link to a member before trying a relay. */
     private static final long LINK_GRACE_NANOS = 3_000_000_000L;
@@ -58,7 +65,7 @@ final class RelayRouter {
     private final Set<Origin> linked;
     private final LinkMonitor links;
     private final DisseminationCore topics;
-    private final CallCore calls;
+    private final Listener listener;
     private final PeerCapabilities capabilities;
 
     /** The zones of the linked peers that have one. */
@@ -78,21 +85,25 @@ final class RelayRouter {
             Set<Origin> linked,
             LinkMonitor links,
             DisseminationCore topics,
-            CallCore calls,
+            Listener listener,
             PeerCapabilities capabilities) {
         this.self = self.origin();
         this.zone = self.zone();
         this.linked = linked;
         this.links = links;
         this.topics = topics;
-        this.calls = calls;
+        this.listener = listener;
         this.capabilities = capabilities;
     }
 
     /** Makes a linked peer of another zone a candidate relay, once it is known to support that. */
     void updateZone(Origin peer) {
         String there = zones.get(peer);
-        if (there != null && !zone.isEmpty() && !there.equals(zone) && capabilities.supports(peer, Capability.RELAY)) {
+        if (there != null
+                && links.state(peer) == LinkState.HEALTHY
+                && !zone.isEmpty()
+                && !there.equals(zone)
+                && capabilities.supports(peer, Capability.RELAY)) {
             topics.otherZone(peer, there);
         }
     }
@@ -102,7 +113,6 @@ final class RelayRouter {
         routes.remove(peer.origin());
         if (!peer.zone().isEmpty()) {
             zones.put(peer.origin(), peer.zone());
-            updateZone(peer.origin());
         }
     }
 
@@ -119,6 +129,11 @@ final class RelayRouter {
     /** Seeks a route when a link stalls, and returns to the link when it answers again. */
     void linkChanged(Effect.LinkChanged change, Time now, Effects out) {
         Origin peer = change.peer();
+        if (change.state() == LinkState.HEALTHY) {
+            updateZone(peer);
+        } else {
+            topics.sendDirectly(peer);
+        }
         if (!change.isStalled()) {
             Route route = routes.remove(peer);
             if (route != null && route.opened != null) {
@@ -133,10 +148,10 @@ final class RelayRouter {
     }
 
     /** Repeats what may have been lost on the previous path to a member. */
-    private void resume(Member member, boolean carriesCalls, Time now, Effects out) {
+    private void resume(Member member, boolean carriesAll, Time now, Effects out) {
         topics.linkUp(member.origin(), now, out);
-        if (carriesCalls) {
-            calls.linkUp(member, true);
+        if (carriesAll) {
+            listener.opened(member);
         }
     }
 
@@ -237,8 +252,8 @@ final class RelayRouter {
             links.setRelayed(opened, false);
             if (!linked.contains(member)) {
                 topics.linkDown(member, now, out);
-                if (route.carriesCalls) {
-                    calls.linkDown(member);
+                if (route.carriesAll) {
+                    listener.closed(member);
                 }
                 capabilities.remove(member);
             }
@@ -260,7 +275,7 @@ final class RelayRouter {
             if (route.opened == null) {
                 open(member, route, from, relayed.version(), now, out);
             }
-            if (route.carriesCalls || !(relayed.frame() instanceof CallSegment)) {
+            if (route.carriesAll || relayed.frame() instanceof DisseminationFrame) {
                 deliver(relayed, now, out);
             }
         } else if (relayed.frame().equals(HEARTBEAT)) {
@@ -283,19 +298,19 @@ final class RelayRouter {
         }
         route.opened = member;
         route.via = via;
-        route.carriesCalls =
+        route.carriesAll =
                 capabilities.supports(origin, Capability.FAILOVER) && capabilities.supports(via, Capability.FAILOVER);
         route.nextHeartbeat = now.nanos() + HEARTBEAT_NANOS;
         out.add(relayed(via, origin, Lane.CONTROL, HEARTBEAT));
         links.setRelayed(member, true);
-        resume(member, route.carriesCalls, now, out);
+        resume(member, route.carriesAll, now, out);
     }
 
     private void deliver(Relayed relayed, Time now, Effects out) {
-        if (relayed.frame() instanceof CallSegment segment) {
-            calls.receive(relayed.sender(), segment);
-        } else if (relayed.frame() instanceof DisseminationFrame frame) {
+        if (relayed.frame() instanceof DisseminationFrame frame) {
             topics.receive(relayed.sender(), frame, now, out);
+        } else {
+            listener.received(relayed.sender(), relayed.frame());
         }
     }
 
@@ -313,14 +328,14 @@ final class RelayRouter {
         }
     }
 
-    /** Redirects a topic frame or call segment through the recipient's route, if it has one. */
+    /** Redirects a frame through the recipient's route, if it has one. */
     Effect.Send route(Effect.Send send) {
         Route route = routes.isEmpty() ? null : routes.get(send.to());
         Frame frame = send.frame();
         if (route == null || route.opened == null || route.via == null) {
             return send;
         }
-        return frame instanceof DisseminationFrame || (route.carriesCalls && frame instanceof CallSegment)
+        return frame instanceof DisseminationFrame || (route.carriesAll && Relayed.canCarry(frame))
                 ? relayed(route.via, send.to(), send.lane(), frame)
                 : send;
     }
@@ -337,7 +352,7 @@ final class RelayRouter {
         /** The member at the other end, while it answers. */
         private @Nullable Member opened;
 
-        private boolean carriesCalls;
+        private boolean carriesAll;
         private int tries;
         private long heardAt;
         private long nextHeartbeat;

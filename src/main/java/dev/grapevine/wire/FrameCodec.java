@@ -117,7 +117,7 @@ public final class FrameCodec {
         Frame frame = lane >= LANES.length || type == FrameType.RELAYED ? null : readBody(type, in);
         in.close(inner);
         int version = in.remaining() > 0 ? Math.max(1, in.readInt(Integer.MAX_VALUE, "version")) : 1;
-        return frame instanceof DisseminationFrame || frame instanceof CallSegment
+        return frame != null && Relayed.canCarry(frame)
                 ? new Relayed(sender, ValueWire.listOf(to), LANES[lane], frame, version)
                 : null; // skipped like an unknown type
     }

@@ -6,10 +6,10 @@ import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
-import dev.grapevine.protocol.calls.CoreDriver;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
+import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.Relayed;
 import dev.grapevine.protocol.health.LinkMonitor;
@@ -48,13 +48,29 @@ class RelayRouterTest {
             new PeerCapabilities(),
             () -> 0);
     private final LinkMonitor links = new LinkMonitor(Duration.ZERO, 1, 0, change -> {});
-    private final RelayRouter detours =
-            new RelayRouter(SELF, linked, links, topics, CoreDriver.idleCore(), capabilities);
+    private final RelayRouter detours = new RelayRouter(SELF, linked, links, topics, new TopicsOnly(), capabilities);
     private final List<Effect> effects = new ArrayList<>();
 
     RelayRouterTest() {
         links.linkUp(ANN, false);
         links.linkUp(BEN, false);
+    }
+
+    private static final class TopicsOnly implements RelayRouter.Listener {
+        @Override
+        public void opened(Member member) {
+            throw new AssertionError("The route of an older release was opened for stores and calls");
+        }
+
+        @Override
+        public void closed(Origin member) {
+            throw new AssertionError(member);
+        }
+
+        @Override
+        public void received(Origin sender, Frame frame) {
+            throw new AssertionError(frame);
+        }
     }
 
     private static Member member(int number) {

@@ -166,14 +166,12 @@ class ServiceTest {
     }
 
     @Test
-    void theErrorNamesAMemberThatIsReachedOnlyThroughARelay() {
+    void aResponderBehindARejectingFirewallIsCalledThroughARelay() {
         serveName(1);
         cluster.faults().reject(Set.of(0), Set.of(1));
         cluster.advance(Duration.ofSeconds(30));
 
-        assertThat(errorOf(at(0).request(""), LIMIT))
-                .isInstanceOf(NoResponderException.class)
-                .hasMessageContainingAll("Member " + cluster.node(1).self().name(), "no direct link");
+        assertThat(cluster.await(at(0).request(""), LIMIT)).isEqualTo(cluster.await(at(1).request(""), LIMIT));
     }
 
     @Test

@@ -4,7 +4,7 @@ import dev.grapevine.membership.Origin;
 import java.util.List;
 
 /**
- * A topic frame or call segment that is routed through a relay. The sender passes it to a linked member, which forwards it once to the
+ * A frame of topics, stores or calls that is routed through a relay. The sender passes it to a linked member, which forwards it once to the
  * destinations.
  *
  * @param sender the original sender
@@ -28,6 +28,14 @@ public record Relayed(Origin sender, List<Origin> to, Lane lane, Frame frame, in
     /** Creates a frame that advertises no version. */
     public Relayed(Origin sender, List<Origin> to, Lane lane, Frame frame) {
         this(sender, to, lane, frame, 1);
+    }
+
+    /** Returns whether a frame can be relayed. Membership and overlay frames concern the link that carries them. */
+    public static boolean canCarry(Frame frame) {
+        return frame instanceof DisseminationFrame
+                || frame instanceof CallSegment
+                || frame instanceof AntiEntropyFrame
+                || frame instanceof StoreList;
     }
 
     @Override

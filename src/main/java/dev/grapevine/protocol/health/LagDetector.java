@@ -47,6 +47,11 @@ final class LagDetector {
         return isSkipped;
     }
 
+    /** A new connection takes a window of frames, which does not show that a pause has ended. */
+    void connected() {
+        wasPaused = false;
+    }
+
     /**
      * Records a sample.
      *

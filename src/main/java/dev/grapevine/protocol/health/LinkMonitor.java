@@ -73,6 +73,7 @@ public final class LinkMonitor {
         Peer peer = peer(member);
         peer.isLinked = true;
         peer.isRelayed = false;
+        peer.lag.connected();
         peer.pings.connected(wasDead, now);
         plan(peer);
         report(peer);

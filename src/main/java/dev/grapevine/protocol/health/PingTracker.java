@@ -23,6 +23,10 @@ final class PingTracker {
     /** The timeouts after which a link is stalled although frames arrive, because it works in one direction only. */
     private static final int ONE_WAY_TIMEOUTS = 4;
 
+    /** Three slow answers among the last twelve count as a timeout. */
+    private static final int LOSSY_ANSWERS = 3;
+
+    private static final int RECENT_ANSWERS = (1 << 12) - 1;
     private static final int MAX_DOUBLINGS = 4;
 
     private final long timeout;
@@ -40,6 +44,9 @@ final class PingTracker {
     private boolean isLate;
     private boolean isStalled;
     private boolean isUsed;
+
+    /** One bit for each of the last answers, which is set if it was slow. */
+    private int slowAnswers;
 
     /** Each replacement that did not help doubles the patience, so that a very thin link keeps its connection. */
     private int replacements;
@@ -87,8 +94,12 @@ final class PingTracker {
             roundTrip = waited;
             minRoundTrip = minRoundTrip == NONE ? waited : Math.min(minRoundTrip, waited);
         }
-        if (isLate && waited > SLOW_NANOS + distance()) {
-            probationEnd = now + (awaitedSince < probationEnd ? LONG_PROBATION_NANOS : PROBATION_NANOS);
+        boolean isSlow = waited > SLOW_NANOS + distance();
+        slowAnswers = ((slowAnswers << 1) | (isSlow ? 1 : 0)) & RECENT_ANSWERS;
+        boolean isLossy = Integer.bitCount(slowAnswers) >= LOSSY_ANSWERS;
+        if (isSlow && (isLate || isLossy)) {
+            isLate = true;
+            probationEnd = now + (isLossy || awaitedSince < probationEnd ? LONG_PROBATION_NANOS : PROBATION_NANOS);
         } else if (!isLate || now >= probationEnd) {
             isLate = false;
             replacements = 0;
@@ -109,7 +120,7 @@ final class PingTracker {
     }
 
     private long distance() {
-        return Math.min(timeout, 2 * Math.max(0, minRoundTrip));
+        return Math.min(timeout / 2, 2 * Math.max(0, minRoundTrip));
     }
 
     /** Returns the time until the next ping, given the interval for a healthy link that is in use. */

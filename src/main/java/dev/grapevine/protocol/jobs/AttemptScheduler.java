@@ -43,6 +43,12 @@ final class AttemptScheduler implements JobIndex.Listener {
     /** The jobs that wait for the next agreement. */
     private List<JobEntry> held = new ArrayList<>();
 
+    /** The same for the jobs that need it only for the order of their key. */
+    private List<JobEntry> heldForOrder = new ArrayList<>();
+
+    /** Whether the latest agreement on the order left out a member. A keyed job is then marked before it starts. */
+    private boolean needsMarks;
+
     private int agreements;
 
     AttemptScheduler(
@@ -66,8 +72,9 @@ final class AttemptScheduler implements JobIndex.Listener {
             removed(entry);
             return;
         } else if (needsAgreement(entry, before)) {
-            entry.hold = held;
-            held.add(entry);
+            List<JobEntry> batch = isOnlyForOrder(entry, before) ? heldForOrder : held;
+            entry.hold = batch;
+            batch.add(entry);
         } else {
             unblocked(entry);
         }
@@ -83,6 +90,13 @@ final class AttemptScheduler implements JobIndex.Listener {
         return !state.owner().equals(before.owner())
                 || before.phase() == JobState.Phase.PENDING
                 || (state.isRunning() && !before.isRunning());
+    }
+
+    private static boolean isOnlyForOrder(JobEntry entry, @Nullable JobState before) {
+        return entry.isOrdered()
+                && (before == null
+                        ? !entry.decode().job().isNamed()
+                        : entry.state.owner().equals(before.owner()));
     }
 
     @Override
@@ -124,11 +138,12 @@ final class AttemptScheduler implements JobIndex.Listener {
         return self == null ? null : self.lanes.get(new JobLane.Key(queue, group));
     }
 
+    /** Also true for a marked job that has to give way to an earlier one. */
     private boolean canStart(JobEntry entry) {
         return entry.call == 0
                 && entry.hold == null
                 && index.isMine(entry)
-                && !entry.queue.isBlocked(entry)
+                && (entry.queue.isBlocked(entry) ? entry.state.isRunning() : !entry.queue.isContended(entry))
                 && !isRunningHere.test(entry);
     }
 
@@ -160,9 +175,9 @@ final class AttemptScheduler implements JobIndex.Listener {
     }
 
     private void start(JobEntry entry, JobLane lane) {
-        if (entry.state.phase() == JobState.Phase.PENDING) {
+        if (entry.state.phase() == JobState.Phase.PENDING || entry.queue.isBlocked(entry)) {
             table.update(entry, entry.state.with(JobState.Phase.QUEUED, index.self));
-        } else if (lane.hasSuspects()) {
+        } else if (lane.hasSuspects() || (needsMarks && entry.isOrdered() && !entry.state.isRunning())) {
             table.update(entry, entry.state.with(JobState.Phase.RUNNING, index.self));
         } else {
             entry.call = out.submit(id -> attempt(id, entry));
@@ -178,7 +193,7 @@ final class AttemptScheduler implements JobIndex.Listener {
         return new CallCommand.Submit(
                 id,
                 entry.queue.name,
-                null,
+                entry.isOrdered() ? tag : null, // a key of its own keeps it off bad links
                 new CallCommand.JobPolicy(attempts + 1, 0, 0, job.policy().timeout() * MILLISECOND),
                 HeaderedBytes.of(job.payload(), tag.addTo(job.headers()).toBytes()),
                 job.bulk(),
@@ -193,6 +208,15 @@ final class AttemptScheduler implements JobIndex.Listener {
             agreements++;
             out.afterAgreement(() -> agreed(batch));
         }
+        if (!heldForOrder.isEmpty()) {
+            List<JobEntry> batch = heldForOrder;
+            heldForOrder = new ArrayList<>();
+            agreements++;
+            out.afterQuorum(isPartial -> {
+                needsMarks = isPartial;
+                agreed(batch);
+            });
+        }
     }
 
     @SuppressWarnings("ReferenceEquality") // a later change of the job has its own agreement
@@ -201,6 +225,7 @@ final class AttemptScheduler implements JobIndex.Listener {
         for (JobEntry entry : batch) {
             if (entry.hold == batch) {
                 entry.hold = null;
+
                 unblocked(entry);
             }
         }

@@ -3,6 +3,7 @@ package dev.grapevine.protocol.jobs;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.CallCommand;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,9 @@ public interface JobEffects {
      * seconds. Two members that wrote at the same time then both know of it, and agree on which of them goes first.
      */
     void afterAgreement(Runnable action);
+
+    /** Like {@link #afterAgreement}, without the members behind bad links if the rest is a majority. Passes whether any was left out. */
+    void afterQuorum(Consumer<Boolean> action);
 
     /** Submits an attempt under a new id, which it returns. Answered by {@link JobCore#attemptEnded}. */
     long submit(LongFunction<CallCommand.Submit> attempt);

@@ -147,10 +147,9 @@ final class JobIndex {
     }
 
     void leaveLine(JobEntry entry) {
-        JobEntry next = entry.queue.leaveLine(entry);
-        if (next != null) {
-            listener().unblocked(next);
-        } else if (entry.isOrdered()) {
+        List<JobEntry> next = entry.queue.leaveLine(entry);
+        next.forEach(listener()::unblocked);
+        if (next.isEmpty() && entry.isOrdered()) {
             changedQueues.add(entry.queue); // it may be empty now
         }
     }

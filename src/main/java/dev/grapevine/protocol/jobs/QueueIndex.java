@@ -3,11 +3,12 @@ package dev.grapevine.protocol.jobs;
 import dev.grapevine.protocol.frame.CallName;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /** The counts of one queue, and the order of its jobs by key, whichever members own them. */
 final class QueueIndex {
@@ -15,6 +16,9 @@ final class QueueIndex {
     /** The jobs of one key. */
     private static final class Line {
         private final TreeSet<JobEntry> jobs = new TreeSet<>(JobEntry.BY_POSITION);
+
+        /** Those that are marked as running. More than one contend for the key. */
+        private List<JobEntry> marked = List.of();
 
         /** The highest position of a job that may have started. */
         private long lastPosition;
@@ -59,19 +63,37 @@ final class QueueIndex {
         if (entry.isOrdered()) {
             Line line = lines.computeIfAbsent(entry.orderKey, key -> new Line());
             line.jobs.add(entry);
+            if (entry.state.isRunning()) {
+                line.marked =
+                        Stream.concat(line.marked.stream(), Stream.of(entry)).toList();
+            }
             if (entry.state.phase() != JobState.Phase.PENDING) {
                 line.lastPosition = Math.max(line.lastPosition, entry.state.position());
             }
         }
     }
 
-    /** Returns the job that is then first for the key, if there is one. */
-    @Nullable JobEntry leaveLine(JobEntry entry) {
+    /** Returns the jobs of the key that may then proceed: the first, and the marked ones, which may have to give way. */
+    List<JobEntry> leaveLine(JobEntry entry) {
         Line line = entry.isOrdered() ? lines.get(entry.orderKey) : null;
-        if (line != null && line.jobs.remove(entry) && line.jobs.isEmpty()) {
-            lines.remove(entry.orderKey);
+        if (line == null) {
+            return List.of();
         }
-        return line == null || line.jobs.isEmpty() ? null : line.jobs.first();
+        if (line.jobs.remove(entry) && line.jobs.isEmpty()) {
+            lines.remove(entry.orderKey);
+            return List.of();
+        }
+        if (line.marked.isEmpty()) {
+            return List.of(line.jobs.first());
+        }
+        line.marked = line.marked.stream().filter(other -> other != entry).toList();
+        return Stream.concat(Stream.of(line.jobs.first()), line.marked.stream()).toList();
+    }
+
+    /** Returns whether another job of the key is marked as running. */
+    boolean isContended(JobEntry entry) {
+        return entry.isOrdered()
+                && Objects.requireNonNull(lines.get(entry.orderKey)).marked.size() > (entry.state.isRunning() ? 1 : 0);
     }
 
     boolean isBlocked(JobEntry entry) {

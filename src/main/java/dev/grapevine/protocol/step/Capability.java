@@ -28,7 +28,7 @@ public enum Capability {
     MOVING_REQUESTS(6),
     /** Answers queries for the history of its topics, and retains the messages of idle ones. */
     HISTORY(6),
-    /** Relays call segments, and accepts a route beside a stalled link. */
+    /** Relays store frames and call segments, and accepts a route beside a stalled link. */
     FAILOVER(7);
 
     /** The newest protocol version of this release. */

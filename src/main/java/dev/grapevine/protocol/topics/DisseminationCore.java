@@ -375,6 +375,11 @@ public final class DisseminationCore implements PublishCapacity {
         local.zones().add(peer, zone);
     }
 
+    /** Undoes {@link #otherZone}, so that a bad link does not delay a whole zone. */
+    public void sendDirectly(Origin peer) {
+        local.zones().remove(peer);
+    }
+
     /**
      * Handles a closed link. What the peer misses is repaired, or reported as a gap, when it reconnects.
      *

@@ -110,7 +110,7 @@ final class CallErrors {
         } else if (failed.detail().length() > 0) {
             return new NoResponderException("No responder of " + name + " is reachable. Member "
                     + printable(failed.detail().utf8())
-                    + " may be one, but this node has no direct link to it, and calls do not use relays");
+                    + " may be one, but this node has no direct link to it, and no relay for calls");
         }
         return new NoResponderException(
                 addressee == null ? "No member serves " + name : "Member " + addressee + " does not serve " + name);

@@ -28,6 +28,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +75,8 @@ public final class JobLoop {
     private final JobCore core;
     private final Barrier copies = new Barrier();
     private final Barrier agreements = new Barrier();
+    private final Barrier quorums = new Barrier();
+    private boolean wasQuorumPartial;
     private final Sinks.Empty<Void> termination = Sinks.empty();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private final AtomicLong lastId = new AtomicLong();
@@ -134,7 +137,15 @@ public final class JobLoop {
                 .filter(change -> !isWriting && (isActive || store.entries().size() > 0))
                 .doOnNext(change -> wake());
         return Mono.when(
-                changes, copies.run(store::copied, this::wake), agreements.run(store::agreed, this::wake), closed());
+                changes,
+                copies.run(store::copied, this::wake),
+                agreements.run(store::agreed, this::wake),
+                quorums.run(
+                        () -> store.agreedByQuorum()
+                                .doOnNext(isPartial -> wasQuorumPartial = isPartial)
+                                .then(),
+                        this::wake),
+                closed());
     }
 
     /** Returns a new job id. Thread-safe. */
@@ -229,6 +240,7 @@ public final class JobLoop {
         }
         copies.flush();
         agreements.flush();
+        quorums.flush();
         gateway.signals.flush();
         next = Math.min(next, usage.report(environment.nanos().getAsLong()));
         return taken.size() == COMMANDS_PER_TURN ? 0 : next;
@@ -349,6 +361,7 @@ public final class JobLoop {
         }
         copies.close(StoppedErrors.create());
         agreements.close(StoppedErrors.create());
+        quorums.close(StoppedErrors.create());
         termination.tryEmitEmpty();
         failCommands();
         usage.close();
@@ -373,6 +386,14 @@ public final class JobLoop {
         @Override
         public void write(Bytes key, @Nullable Bytes value) {
             writes.add(new Input.Write(JobFormat.STORE, key, value));
+        }
+
+        @Override
+        public void afterQuorum(Consumer<Boolean> action) {
+            quorums.await(timeout -> {
+                boolean isPartial = timeout == null && wasQuorumPartial;
+                post(() -> action.accept(isPartial));
+            });
         }
 
         @Override

@@ -28,6 +28,9 @@ public interface JobStore {
     /** Completes as described at {@link dev.grapevine.protocol.jobs.JobEffects#afterAgreement}, or fails after that time. */
     Mono<Void> agreed();
 
+    /** See {@link dev.grapevine.protocol.jobs.JobEffects#afterQuorum}. Emits whether a member may have been left out. */
+    Mono<Boolean> agreedByQuorum();
+
     /** Returns the limit for the key and value of an entry. Thread-safe. */
     int maxEntryBytes();
 }

@@ -43,7 +43,7 @@ public final class LinkLog {
             case HEALTHY -> log.info("{}: the link to {} has recovered", node, peer);
             case LAGGING ->
                 log.warn(
-                        "{}: the link to {} is lagging (round trip {}, backlog {} KiB); that member gets its messages late, and fewer calls",
+                        "{}: the link to {} is lagging: it has answered late or held up publishers (now: round trip {}, backlog {} KiB)",
                         node,
                         peer,
                         link.roundTrip().map(time -> time.toMillis() + " ms").orElse("unknown"),

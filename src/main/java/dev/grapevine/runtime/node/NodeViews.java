@@ -2,6 +2,7 @@ package dev.grapevine.runtime.node;
 
 import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.NodeHealth;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
@@ -23,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -51,6 +53,7 @@ public final class NodeViews {
     private volatile InitialSync initialSync =
             InitialSync.from(Filling.SEEKING, List.of(ReadinessCondition.STARTED.label()));
     private volatile @Nullable TlsStatus tls;
+    private Predicate<Origin> linkCheck = peer -> true;
     private volatile List<LinkStatus> links = List.of();
 
     /** The subscriptions that have received elements since the last {@link #wake()}. */
@@ -138,6 +141,15 @@ public final class NodeViews {
 
     public NodeHealth currentHealth() {
         return health.get();
+    }
+
+    void setLinkCheck(Predicate<Origin> isHealthy) {
+        linkCheck = isHealthy;
+    }
+
+    /** Unlike {@link #links}, this is current, and confined to the event loop. */
+    boolean hasHealthyLink(Origin peer) {
+        return linkCheck.test(peer);
     }
 
     void linksSampled(List<LinkStatus> sample) {

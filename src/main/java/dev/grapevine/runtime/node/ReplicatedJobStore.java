@@ -15,6 +15,8 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -29,16 +31,24 @@ final class ReplicatedJobStore implements JobStore {
 
     private static final Duration AGREEMENT_TIMEOUT = Duration.ofSeconds(3);
 
+    /** After this time, an agreement on the order does without one member, even if no link has failed its pings yet. */
+    private static final long PATIENCE_NANOS = 150_000_000L;
+
+    /** How long the following agreements then do so from their start. */
+    private static final long IMPATIENT_NANOS = 5_000_000_000L;
+
     private final NodeComponents node;
     private final Scheduler eventLoop;
     private final StoreView view;
 
     private List<Member> members = List.of();
     private Set<Origin> origins = Set.of();
+    private long impatientUntil;
 
     ReplicatedJobStore(NodeComponents node, Scheduler eventLoop) {
         this.node = node;
         this.eventLoop = eventLoop;
+        this.impatientUntil = now();
         this.view = node.views().stores().of(JobFormat.STORE);
     }
 
@@ -93,16 +103,53 @@ final class ReplicatedJobStore implements JobStore {
         return await(What.CONVERGED, Integer.MAX_VALUE, AGREEMENT_TIMEOUT);
     }
 
+    @Override
+    public Mono<Boolean> agreedByQuorum() {
+        int present = node.views().members().members().size();
+        if (present <= 2
+                || node.views().links().size() < present - 1
+                || node.status().isLeaving()) {
+            return agreed().thenReturn(false); // no majority can do without a member, or this is no full mesh
+        }
+        AtomicBoolean isPartial = new AtomicBoolean();
+        long start = now();
+        IntUnaryOperator quorum = all -> {
+            if (now() - start >= PATIENCE_NANOS) {
+                impatientUntil = now() + IMPATIENT_NANOS;
+            }
+            int needed = Math.max(all / 2 + 1, all - slowMembers());
+            isPartial.compareAndSet(false, needed < all);
+            return needed;
+        };
+        // On a bad link, the query for the peers' writes could overtake this member's own.
+        Mono<Void> written =
+                slowMembers() == 0 ? Mono.empty() : await(What.WRITTEN, quorum, COPY_TIMEOUT, AGREEMENT_TIMEOUT);
+        return written.then(await(What.CONVERGED, quorum, COPY_TIMEOUT, AGREEMENT_TIMEOUT))
+                .then(Mono.fromSupplier(isPartial::get));
+    }
+
+    private int slowMembers() {
+        Origin self = node.self().member().origin();
+        int count = 0;
+        for (Member member : node.views().members().members()) {
+            count += member.origin().equals(self) || node.views().hasHealthyLink(member.origin()) ? 0 : 1;
+        }
+        return Math.max(count, impatientUntil - now() > 0 ? 1 : 0);
+    }
+
+    private long now() {
+        return node.config().environment().nanos().getAsLong();
+    }
+
     private Mono<Void> await(What condition, int most, Duration timeout) {
         // A member that has left is not among the present ones, but still holds a copy.
-        Mono<Void> replicated = node.views()
-                .confirmations()
-                .await(
-                        JobFormat.STORE,
-                        present -> Math.min(most, present + (node.status().isLeaving() ? 1 : 0)),
-                        timeout,
-                        condition);
-        return Mono.whenDelayError(node.storage().written(timeout, eventLoop), replicated);
+        return await(
+                condition, present -> Math.min(most, present + (node.status().isLeaving() ? 1 : 0)), timeout, timeout);
+    }
+
+    private Mono<Void> await(What condition, IntUnaryOperator needed, Duration timeout, Duration diskTimeout) {
+        Mono<Void> replicated = node.views().confirmations().await(JobFormat.STORE, needed, timeout, condition);
+        return Mono.whenDelayError(node.storage().written(diskTimeout, eventLoop), replicated);
     }
 
     @Override

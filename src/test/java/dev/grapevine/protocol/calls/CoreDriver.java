@@ -28,14 +28,13 @@ import java.util.Random;
 import java.util.function.Consumer;
 
 /** Runs a {@link CallCore} that has joined a full mesh, in virtual time, and records its effects. */
-public final class CoreDriver implements ClusterView {
+final class CoreDriver implements ClusterView {
 
     static final int TICK_MILLIS = 50;
 
     final Member self;
     final List<Effect.Rejected> rejections = new ArrayList<>();
 
-    final Map<Origin, LinkState> linkStates = new HashMap<>();
     boolean peersMoveRequests = true;
 
     private final Lifecycle lifecycle = new Lifecycle();
@@ -157,14 +156,9 @@ public final class CoreDriver implements ClusterView {
         return false;
     }
 
-    /** Returns a core for the tests of its collaborators. */
-    public static CallCore idleCore() {
-        return new CoreDriver(0).core;
-    }
-
     @Override
     public LinkState linkState(Origin peer) {
-        return linkStates.getOrDefault(peer, LinkState.HEALTHY);
+        return LinkState.HEALTHY;
     }
 
     @Override

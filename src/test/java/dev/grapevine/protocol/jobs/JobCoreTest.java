@@ -20,6 +20,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -221,6 +222,11 @@ class JobCoreTest {
         @Override
         public void write(Bytes key, @Nullable Bytes value) {
             put(key, value);
+        }
+
+        @Override
+        public void afterQuorum(Consumer<Boolean> action) {
+            agreements.add(() -> action.accept(false));
         }
 
         @Override

@@ -40,7 +40,7 @@ class LinkLogTest {
         assertThat(logOf("HLLLSLHLSSSRHHLLLL").stream().filter(line -> line.contains("outpost")))
                 .singleElement()
                 .asString()
-                .contains("lagging (round trip 140 ms, backlog 2 KiB)");
+                .contains("is lagging", "round trip 140 ms, backlog 2 KiB)");
     }
 
     @Test

@@ -191,7 +191,7 @@ class EffectDispatcherTest {
         Bytes large = Bytes.wrap(new byte[(int) Outbox.HIGH_WATER]);
         dispatcher.dispatch(
                 List.of(new Effect.Send(PEER.origin(), Lane.DATA, new Publications(SELF, "t", 1, List.of(large)))));
-        assertThat(timers.untilTick(at(0))).isEqualTo(USERS_TICK);
+        assertThat(timers.untilTick(at(0))).isZero();
     }
 
     @Test

@@ -52,8 +52,8 @@ public final class ZoneRelays {
         zoneOf.put(peer, zone);
     }
 
-    /** Removes a member whose link is closed. */
-    void remove(Origin peer) {
+    /** Removes a member whose link is closed or unhealthy. */
+    public void remove(Origin peer) {
         Zone zone = zoneOf.remove(peer);
         if (zone != null) {
             zone.members.remove(peer);

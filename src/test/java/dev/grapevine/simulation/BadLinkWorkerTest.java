@@ -1,0 +1,116 @@
+package dev.grapevine.simulation;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.TestScale;
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.queue.QueueOptions;
+import dev.grapevine.queue.WorkQueue;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** All members are workers and responders, including member 1, whose link is bad. */
+@NullMarked
+@Tag("ci")
+class BadLinkWorkerTest {
+
+    private static SimulatedCluster start(long seed) {
+        SimulatedCluster cluster = SimulatedCluster.builder()
+                .members(3 + (int) (seed % 3))
+                .seed(seed)
+                .start();
+        cluster.awaitMembership(ofSeconds(30));
+        return cluster;
+    }
+
+    private static WorkQueue<String> queue(SimulatedCluster cluster, int member) {
+        return cluster.node(member)
+                .queue("jobs", Codecs.utf8(), QueueOptions.<String>defaults().withKey(job -> job.split(" ", 2)[0]));
+    }
+
+    @Test
+    void jobsOfOneKeyDoNotOverlapWhileAgreementsLeaveOutALaggingMember() {
+        Seeds.run("BadLinkWorkerTest", TestScale.size(10, 40), seed -> {
+            SimulatedCluster cluster = start(seed);
+            SimulationRandom random = SimulationRandom.derive(seed, "jobs");
+            List<String> running = new ArrayList<>();
+            List<String> overlaps = new ArrayList<>();
+            AtomicInteger done = new AtomicInteger();
+            for (int member = 0; member < cluster.size(); member++) {
+                queue(cluster, member)
+                        .work(job -> {
+                            if (running.contains(job.value())) {
+                                overlaps.add(job.value());
+                            }
+                            running.add(job.value());
+                            return Mono.delay(ofSeconds(12), cluster.scheduler())
+                                    .doOnNext(end -> {
+                                        running.remove(job.value());
+                                        done.incrementAndGet();
+                                    })
+                                    .then();
+                        })
+                        .subscribe();
+            }
+            cluster.advance(ofSeconds(5));
+            cluster.faults().distantLink(1, ofMillis(420));
+            for (int key = 0; key < 10; key++) {
+                for (int member = 0; member < 3; member++) {
+                    Mono.delay(ofMillis(random.nextInt(600)), cluster.scheduler())
+                            .then(queue(cluster, member).enqueue("k" + key))
+                            .subscribe();
+                }
+                cluster.advance(ofSeconds(10));
+            }
+            cluster.runUntil(() -> done.get() == 30, ofSeconds(400));
+
+            assertThat(overlaps).isEmpty();
+            assertThat(done).hasValue(30);
+        });
+    }
+
+    @Test
+    void requestsAndKeyedJobsAvoidALossyMember() {
+        Seeds.run("BadLinkWorkerTest", TestScale.size(10, 40), seed -> {
+            SimulatedCluster cluster = start(seed);
+            List<Duration> delays = new ArrayList<>();
+            for (int member = 0; member < cluster.size(); member++) {
+                queue(cluster, member)
+                        .work(job -> Mono.fromRunnable(
+                                () -> delays.add(cluster.time().minus(Duration.parse(job.value())))))
+                        .subscribe();
+                cluster.node(member)
+                        .service("echo", Codecs.utf8(), Codecs.utf8())
+                        .serve(request -> Mono.just(request.value()))
+                        .subscribe();
+            }
+            var echo = cluster.node(0).service("echo", Codecs.utf8(), Codecs.utf8());
+            cluster.advance(ofSeconds(5));
+            cluster.faults().lossyLink(1, 0.4);
+            Flux.interval(ofMillis(100), cluster.scheduler())
+                    .take(100)
+                    .flatMap(tick -> echo.request("").onErrorComplete())
+                    .subscribe();
+            cluster.advance(ofSeconds(10));
+
+            for (int i = 0; i < 300; i++) {
+                queue(cluster, 0).enqueue(cluster.time().toString()).subscribe();
+                echo.request(cluster.time().toString())
+                        .subscribe(sent -> delays.add(cluster.time().minus(Duration.parse(sent))));
+                cluster.advance(ofMillis(200));
+            }
+
+            assertThat(delays).filteredOn(delay -> delay.toMillis() > 200).isEmpty();
+            assertThat(delays).hasSize(600);
+        });
+    }
+}
