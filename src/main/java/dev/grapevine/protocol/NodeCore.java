@@ -46,6 +46,7 @@ import dev.grapevine.protocol.topics.DisseminationCore;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -128,6 +129,7 @@ public final class NodeCore {
         this.links = new LinkMonitor(settings.membership().probeTimeout(), tickNanos, now.nanos(), this::linkChanged);
         this.stores = new AntiEntropyCore(self.origin(), lifecycle, settings.antiEntropy(), random, now, capabilities);
         overlay.deployment().setStartingCheck(stores::lacksReadyPeer);
+        stores.setSlowCheck(links::isDoubtful);
         topics.setSkipCheck(links::isSkipped);
         topics.setJoiningCheck(this::mayLackMembers);
         this.rumors =
@@ -351,8 +353,16 @@ public final class NodeCore {
         relays.linkChanged(change, latest, out);
     }
 
-    public boolean hasHealthyLink(Origin peer) {
-        return links.state(peer) == LinkState.HEALTHY;
+    /** Returns the number of other members without a healthy link; empty in partial-view mode, where most have none. */
+    public OptionalInt badLinks() {
+        if (overlay.isPartial()) {
+            return OptionalInt.empty();
+        }
+        int count = 0;
+        for (Origin member : swim.present().keySet()) {
+            count += member.equals(self) || links.state(member) == LinkState.HEALTHY ? 0 : 1;
+        }
+        return OptionalInt.of(count);
     }
 
     /** Returns the status of the link to each peer, given the bytes in its outboxes. */
@@ -507,7 +517,7 @@ public final class NodeCore {
         relays.linkUp(up.peer());
         monitor.linkUp(peer, now);
         overlay.linkUp(up.peer(), up.dialled(), now, out);
-        links.linkUp(up.peer(), swim.status(peer) == MemberStatus.DEAD);
+        links.linkUp(up.peer());
         relays.updateZone(peer);
         swim.linkUp(up.peer(), up.dialled() != null, now, fromSwim(now));
         if (swim.status(peer) == MemberStatus.LEFT) {

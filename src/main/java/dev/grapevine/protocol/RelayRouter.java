@@ -321,8 +321,12 @@ final class RelayRouter {
 
     private void forward(Relayed relayed, Effects out) {
         Relayed last = new Relayed(relayed.sender(), List.of(), relayed.lane(), relayed.frame(), relayed.version());
+        // Messages for a bad link would fill its outbox and hold up this member's publishers. The receiver requests
+        // them.
+        boolean isPush = relayed.lane() == Lane.DATA && relayed.frame() instanceof DisseminationFrame.Pushed;
         for (Origin receiver : relayed.to()) {
-            if (linked.contains(receiver) && !receiver.equals(relayed.sender())) {
+            if ((isPush ? links.state(receiver) == LinkState.HEALTHY : linked.contains(receiver))
+                    && !receiver.equals(relayed.sender())) {
                 out.add(new Effect.Send(receiver, relayed.lane(), last));
             }
         }

@@ -52,8 +52,8 @@ class RelayRouterTest {
     private final List<Effect> effects = new ArrayList<>();
 
     RelayRouterTest() {
-        links.linkUp(ANN, false);
-        links.linkUp(BEN, false);
+        links.linkUp(ANN);
+        links.linkUp(BEN);
     }
 
     private static final class TopicsOnly implements RelayRouter.Listener {

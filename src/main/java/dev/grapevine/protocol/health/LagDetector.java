@@ -56,29 +56,31 @@ final class LagDetector {
      * Records a sample.
      *
      * @param isHolding whether publishers would have to wait for the peer
+     * @param isBroken whether the pings show that waiting would be futile
      * @param interval the time since the previous sample, or 0 if this is the first of a series
      */
-    void sample(LinkLoad load, boolean isHolding, long interval, long now) {
+    void sample(LinkLoad load, boolean isHolding, boolean isBroken, long interval, long now) {
         LinkLoad previous = latest == null || interval == 0 ? load : latest;
         elapsed += interval;
         held += isHolding ? interval : 0;
         busy += Math.max(0, load.busyNanos() - previous.busyNanos());
-        sent += Math.max(0, load.sentBytes() - previous.sentBytes());
+        long taken = Math.max(0, load.sentBytes() - previous.sentBytes());
+        sent += taken;
         stuck = load.isFull() && latest != null && load.dips() == latest.dips() ? stuck + interval : 0;
         latest = load;
         if (isSkipped) {
-            checkRecovery(isHolding, now);
-        } else if (stuck >= GRACE_NANOS) {
-            skip(now);
+            checkRecovery(wasPaused && !isHolding && taken > THIN_BYTES * (interval / 1e9), isBroken, now);
+        } else if (stuck >= GRACE_NANOS || (isHolding && isBroken)) {
+            skip(true, now);
         }
     }
 
-    private void checkRecovery(boolean isHolding, long now) {
-        if (sent >= FAST_BYTES || (wasPaused && !isHolding)) {
+    private void checkRecovery(boolean hasResumed, boolean isBroken, long now) {
+        if (sent >= FAST_BYTES || hasResumed) {
             isSkipped = false;
             reset();
         } else if (elapsed >= GRACE_NANOS) {
-            if (held > 0 || 2 * busy > elapsed) {
+            if (isBroken || held > 0 || 2 * busy > elapsed) {
                 saturatedAt = now;
             }
             isSkipped = wasSaturatedWithin(RECOVERY_NANOS, now);
@@ -101,7 +103,7 @@ final class LagDetector {
                     .filter(peer -> peer.isBottleneck()
                             && (peer.isSlowAmong(peers) || (areCallsLate && peer.isThinAmong(peers))))
                     .toList()
-                    .forEach(peer -> peer.skip(now));
+                    .forEach(peer -> peer.skip(peer.stuck >= GRACE_NANOS / 2, now));
             peers.forEach(LagDetector::reset);
         }
     }
@@ -134,8 +136,8 @@ final class LagDetector {
         return sent < bytesPerSecond * (held / 1e9);
     }
 
-    private void skip(long now) {
-        wasPaused = stuck >= GRACE_NANOS / 2 && !wasSaturatedWithin(RELAPSE_NANOS, now);
+    private void skip(boolean isSilent, long now) {
+        wasPaused = isSilent && !wasSaturatedWithin(RELAPSE_NANOS, now);
         isSkipped = true;
         saturatedAt = now;
         reset();

@@ -37,7 +37,13 @@ public final class LinkMonitor {
     /** Limits a member with many links to 100 pings per second. */
     private static final long PING_NANOS_PER_LINK = 10_000_000L;
 
+    private static final int MAX_REMOVED = 64;
+
     private final Map<Origin, Peer> peers = new LinkedHashMap<>();
+
+    /** A member on a bad link may be declared dead and return many times, and must not hold up the others each time. */
+    private final Map<Origin, Peer> removed = new LinkedHashMap<>();
+
     private final Consumer<Effect.LinkChanged> listener;
     private final long timeout;
 
@@ -68,19 +74,22 @@ public final class LinkMonitor {
         stepNanos = nanos;
     }
 
-    /** Handles a new connection. A member that was declared dead starts on probation. */
-    public void linkUp(Member member, boolean wasDead) {
+    /** Handles a new connection.  */
+    public void linkUp(Member member) {
         Peer peer = peer(member);
         peer.isLinked = true;
         peer.isRelayed = false;
         peer.lag.connected();
-        peer.pings.connected(wasDead, now);
+        peer.pings.connected(now);
         plan(peer);
         report(peer);
     }
 
     private Peer peer(Member member) {
-        return peers.computeIfAbsent(member.origin(), origin -> new Peer(member, new PingTracker(timeout, now)));
+        return peers.computeIfAbsent(member.origin(), origin -> {
+            Peer known = removed.remove(origin);
+            return known != null ? known : new Peer(member, new PingTracker(timeout, now));
+        });
     }
 
     /** Records that a member of a full mesh has no connection. */
@@ -92,7 +101,15 @@ public final class LinkMonitor {
 
     /** Forgets a peer to which no link is wanted. */
     public void remove(Origin origin) {
-        peers.remove(origin);
+        Peer peer = peers.remove(origin);
+        if (peer != null && (peer.pings.isLate() || peer.lag.isSkipped())) {
+            peer.isLinked = false;
+            peer.reported = new Effect.LinkChanged(origin, LinkState.STALLED, false);
+            removed.put(origin, peer);
+            if (removed.size() > MAX_REMOVED) {
+                removed.remove(removed.keySet().iterator().next());
+            }
+        }
     }
 
     /** Forgets the peers without a connection, which is normal in partial-view mode. */
@@ -165,7 +182,12 @@ public final class LinkMonitor {
         for (LinkLoad load : sample.links()) {
             Peer peer = peers.get(load.peer());
             if (peer != null) {
-                peer.lag.sample(load, load.isFull() || isFetching.test(load.peer()), interval, now);
+                peer.lag.sample(
+                        load,
+                        load.isFull() || isFetching.test(load.peer()),
+                        !peer.isRelayed && peer.pings.isBroken(now),
+                        interval,
+                        now);
                 if (!peer.lag.isSkipped()) {
                     waitedFor.add(peer.lag);
                 }
@@ -221,6 +243,14 @@ public final class LinkMonitor {
             peer.reported = new Effect.LinkChanged(peer.member.origin(), state, peer.lag.isSkipped());
             listener.accept(peer.reported);
         }
+    }
+
+    /** Returns whether a link is unhealthy or has shown the first signs of it, for decisions that cost little if wrong. */
+    public boolean isDoubtful(Origin origin) {
+        Peer peer = peers.get(origin);
+        return peer == null
+                ? removed.containsKey(origin)
+                : peer.state() != LinkState.HEALTHY || peer.pings.wasSlow(now);
     }
 
     public boolean isSkipped(Origin origin) {

@@ -57,12 +57,12 @@ final class PingTracker {
     }
 
     /** Starts over on a new connection. */
-    void connected(boolean isDoubtful, long now) {
+    void connected(long now) {
         replacements = Math.min(MAX_DOUBLINGS, replacements + (isStalled ? 1 : 0));
         isUsed |= awaited != NONE;
         awaited = NONE;
         isStalled = false;
-        isLate |= isDoubtful;
+
         probationEnd = Math.max(probationEnd, now + PROBATION_NANOS);
     }
 
@@ -129,6 +129,16 @@ final class PingTracker {
             return pingedAt + (isLate ? 2 * interval : RETRY_NANOS) - now;
         }
         return isLate ? pingedAt + interval / 5 - now : isUsed ? pingedAt + interval - now : Long.MAX_VALUE;
+    }
+
+    /** Returns whether a recent answer was slow, or the next one will be. */
+    boolean wasSlow(long now) {
+        return slowAnswers != 0 || (awaited != NONE && now - awaitedSince > SLOW_NANOS + distance());
+    }
+
+    /** Returns whether the link has been stalled for as long as publishers would wait, or despite a new connection. */
+    boolean isBroken(long now) {
+        return replacements > 1 || (isStalled && now - awaitedSince >= LagDetector.GRACE_NANOS);
     }
 
     boolean isAwaiting() {

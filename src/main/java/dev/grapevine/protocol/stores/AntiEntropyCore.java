@@ -278,6 +278,11 @@ public final class AntiEntropyCore {
         }
     }
 
+    /** Sets the test for peers with a slow link, for which repairs do not wait. */
+    public void setSlowCheck(Predicate<Origin> isSlow) {
+        stores.setSlowCheck(isSlow);
+    }
+
     /** Handles a closed link. Requests in flight to that peer are retried with another. */
     public void linkDown(Origin peer, Time now, Effects out) {
         links.remove(peer);

@@ -68,6 +68,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     private final StoreTombstones tombstones;
     private final WriterRegistry writers;
     private final PeerCapabilities capabilities;
+    private Predicate<Origin> isSlow = peer -> false;
     private final Journal journal = new Journal();
     private final TransferWindow window = new TransferWindow();
     private final TreeMap<String, Store> byName = new TreeMap<>();
@@ -136,8 +137,16 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
                     logs.open(),
                     journal,
                     tombstones.horizons());
-            StoreSync sync =
-                    new StoreSync(name, settings, replica, new OriginPruner(limits), window, random, now, capabilities);
+            StoreSync sync = new StoreSync(
+                    name,
+                    settings,
+                    replica,
+                    new OriginPruner(limits),
+                    window,
+                    random,
+                    now,
+                    capabilities,
+                    peer -> isSlow.test(peer));
             long since = before == null ? now.nanos() : before.since();
             store = new Store(replica, sync, new OutgoingTransfers(settings.chunkBytes()), since);
             byName.put(name, store);
@@ -378,6 +387,10 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         if (!hasApplied(name, there) && (byName.containsKey(name) || hasCapacity(now))) {
             open(name, now).sync.lacks(peer, there, now, out);
         }
+    }
+
+    void setSlowCheck(Predicate<Origin> check) {
+        isSlow = check;
     }
 
     private static void sendTombstone(Origin peer, String name, CausalContext applied, Effects out) {

@@ -59,6 +59,7 @@ final class StoreSync {
 
     private final DigestSender digests;
     private final PeerCapabilities capabilities;
+    private final Predicate<Origin> isSlow;
     private final OriginPruner pruner;
     private final LogTrimmer trimmer;
 
@@ -77,7 +78,9 @@ final class StoreSync {
             TransferWindow window,
             RandomGenerator random,
             Time now,
-            PeerCapabilities capabilities) {
+            PeerCapabilities capabilities,
+            Predicate<Origin> isSlow) {
+        this.isSlow = isSlow;
         this.settings = settings;
         this.capabilities = capabilities;
         this.replica = replica;
@@ -138,7 +141,7 @@ final class StoreSync {
      * is requested immediately, because every later write of its key is blocked too.
      */
     void waits(Origin from, Time now, Effects out) {
-        if (asked == null && !fetch.isActive()) {
+        if (mayAsk(from) && !fetch.isActive()) {
             ask(from, now, out);
             askedForLost = true;
         }
@@ -353,19 +356,28 @@ final class StoreSync {
      * Handles a peer that has operations missing here. A running request is left alone, or they would be sent twice.
      */
     void lacks(Origin peer, DotSet there, Time now, Effects out) {
-        if (asked == null) {
+        if (mayAsk(peer)) {
             askOrWait(peer, there, now, out);
         }
     }
 
+    /** One peer is asked at a time, but a slow one gives way. */
+    private boolean mayAsk(Origin peer) {
+        return asked == null || (isSlow.test(asked) && !isSlow.test(peer));
+    }
+
     /**
      * While writes are arriving, missing operations are probably in flight, and an immediate request would duplicate
-     * them.
+     * them. Those of a writer with a slow link may take long, while confirmations among the others wait for them.
      */
     private void askOrWait(Origin peer, DotSet there, Time now, Effects out) {
-        if (peer.equals(asked) || now.nanos() - changedAt >= settleNanos) {
+        if (peer.equals(asked)
+                || now.nanos() - changedAt >= settleNanos
+                || (!isSlow.test(peer)
+                        && there.minus(replica.map().context()).stream()
+                                .anyMatch(range -> isSlow.test(range.origin())))) {
             ask(peer, now, out);
-        } else if (deferred == null) {
+        } else if (deferred == null || (isSlow.test(deferred.peer) && !isSlow.test(peer))) {
             deferred = new DeferredRequest(peer, there, now.nanos() + settleNanos);
         }
     }
@@ -376,7 +388,7 @@ final class StoreSync {
      */
     private void ask(Origin peer, Time now, Effects out) {
         boolean madeProgress = peer.equals(asked) && replica.applied() != appliedWhenAsked;
-        if (fetch.isActive() || (asked != null && !madeProgress)) {
+        if (fetch.isActive() || (!mayAsk(peer) && !madeProgress)) {
             return;
         }
         asked = peer;

@@ -67,7 +67,7 @@ final class NodeLoop {
         node.handshake().onRedial(peer -> node.commands().accept(new Input.Redialled(peer)));
         node.handshake().setDeployment(core.deployment(), environment::now);
         node.views().members().setLeaveCheck(core::hasLeft);
-        node.views().setLinkCheck(core::hasHealthyLink);
+        node.views().setBadLinksSource(core::badLinks);
         links.setPublishCapacity(core.publishCapacity());
         node.views().stores().setEntriesSource(core::entries);
         node.views().stores().setCatalogSource(core::held, core::forEachStore);

@@ -2,7 +2,6 @@ package dev.grapevine.runtime.node;
 
 import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.NodeHealth;
-import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
@@ -23,8 +22,9 @@ import dev.grapevine.tls.TlsStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -53,7 +53,7 @@ public final class NodeViews {
     private volatile InitialSync initialSync =
             InitialSync.from(Filling.SEEKING, List.of(ReadinessCondition.STARTED.label()));
     private volatile @Nullable TlsStatus tls;
-    private Predicate<Origin> linkCheck = peer -> true;
+    private Supplier<OptionalInt> badLinks = OptionalInt::empty;
     private volatile List<LinkStatus> links = List.of();
 
     /** The subscriptions that have received elements since the last {@link #wake()}. */
@@ -143,13 +143,13 @@ public final class NodeViews {
         return health.get();
     }
 
-    void setLinkCheck(Predicate<Origin> isHealthy) {
-        linkCheck = isHealthy;
+    void setBadLinksSource(Supplier<OptionalInt> source) {
+        badLinks = source;
     }
 
-    /** Unlike {@link #links}, this is current, and confined to the event loop. */
-    boolean hasHealthyLink(Origin peer) {
-        return linkCheck.test(peer);
+    /** See {@link dev.grapevine.protocol.NodeCore#badLinks}. Confined to the event loop. */
+    OptionalInt badLinks() {
+        return badLinks.get();
     }
 
     void linksSampled(List<LinkStatus> sample) {

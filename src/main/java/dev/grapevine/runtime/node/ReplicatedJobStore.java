@@ -105,12 +105,11 @@ final class ReplicatedJobStore implements JobStore {
 
     @Override
     public Mono<Boolean> agreedByQuorum() {
-        int present = node.views().members().members().size();
-        if (present <= 2
-                || node.views().links().size() < present - 1
-                || node.status().isLeaving()) {
-            return agreed().thenReturn(false); // no majority can do without a member, or this is no full mesh
+        if (node.views().badLinks().isEmpty() || node.status().isLeaving()) {
+            return agreed().thenReturn(false);
         }
+        // A member that lacks a majority waits, because the others do not. Of two members, neither has one.
+        Duration timeout = node.views().members().members().size() > 2 ? COPY_TIMEOUT : AGREEMENT_TIMEOUT;
         AtomicBoolean isPartial = new AtomicBoolean();
         long start = now();
         IntUnaryOperator quorum = all -> {
@@ -123,18 +122,13 @@ final class ReplicatedJobStore implements JobStore {
         };
         // On a bad link, the query for the peers' writes could overtake this member's own.
         Mono<Void> written =
-                slowMembers() == 0 ? Mono.empty() : await(What.WRITTEN, quorum, COPY_TIMEOUT, AGREEMENT_TIMEOUT);
-        return written.then(await(What.CONVERGED, quorum, COPY_TIMEOUT, AGREEMENT_TIMEOUT))
+                slowMembers() == 0 ? Mono.empty() : await(What.WRITTEN, quorum, timeout, AGREEMENT_TIMEOUT);
+        return written.then(await(What.CONVERGED, quorum, timeout, AGREEMENT_TIMEOUT))
                 .then(Mono.fromSupplier(isPartial::get));
     }
 
     private int slowMembers() {
-        Origin self = node.self().member().origin();
-        int count = 0;
-        for (Member member : node.views().members().members()) {
-            count += member.origin().equals(self) || node.views().hasHealthyLink(member.origin()) ? 0 : 1;
-        }
-        return Math.max(count, impatientUntil - now() > 0 ? 1 : 0);
+        return Math.max(node.views().badLinks().orElse(0), impatientUntil - now() > 0 ? 1 : 0);
     }
 
     private long now() {
