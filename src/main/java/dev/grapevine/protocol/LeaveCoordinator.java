@@ -178,7 +178,9 @@ final class LeaveCoordinator {
         long left = 0;
         for (Map.Entry<String, DotSet> store : snapshot.entrySet()) {
             String name = TypedValue.name(store.getKey());
-            long alone = BOOKKEEPING.contains(name) ? 0 : stores.leftBehind(Map.ofEntries(store), cluster::stays);
+            long alone = BOOKKEEPING.contains(name)
+                    ? 0
+                    : stores.leftBehind(Map.of(store.getKey(), store.getValue()), cluster::stays);
             left += name.equals(JobFormat.STORE) ? countJobs(alone) : alone;
         }
         return left;

@@ -76,6 +76,11 @@ final class StateFetcher {
         return transfer != null || comparison != null || replica.isMerging();
     }
 
+    /** Returns the peer whose state is being received, if any. */
+    @Nullable Origin source() {
+        return transfer != null ? transfer.peer() : comparison != null ? comparison.peer() : null;
+    }
+
     /** Returns the number of entries that have arrived, whether readable or still staged. */
     int receivedEntries() {
         return Math.max(replica.map().entries().size(), transfer != null || replica.isMerging() ? stagedEntries : 0);

@@ -363,7 +363,11 @@ final class StoreSync {
 
     /** One peer is asked at a time, but a slow one gives way. */
     private boolean mayAsk(Origin peer) {
-        return asked == null || (isSlow.test(asked) && !isSlow.test(peer));
+        return asked == null || givesWay(asked, peer);
+    }
+
+    private boolean givesWay(@Nullable Origin current, Origin peer) {
+        return current != null && isSlow.test(current) && !isSlow.test(peer);
     }
 
     /**
@@ -377,7 +381,7 @@ final class StoreSync {
                         && there.minus(replica.map().context()).stream()
                                 .anyMatch(range -> isSlow.test(range.origin())))) {
             ask(peer, now, out);
-        } else if (deferred == null || (isSlow.test(deferred.peer) && !isSlow.test(peer))) {
+        } else if (deferred == null || givesWay(deferred.peer, peer)) {
             deferred = new DeferredRequest(peer, there, now.nanos() + settleNanos);
         }
     }
@@ -388,7 +392,7 @@ final class StoreSync {
      */
     private void ask(Origin peer, Time now, Effects out) {
         boolean madeProgress = peer.equals(asked) && replica.applied() != appliedWhenAsked;
-        if (fetch.isActive() || (!mayAsk(peer) && !madeProgress)) {
+        if ((fetch.isActive() && !givesWay(fetch.source(), peer)) || (!mayAsk(peer) && !madeProgress)) {
             return;
         }
         asked = peer;
