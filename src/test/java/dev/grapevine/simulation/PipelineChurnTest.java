@@ -16,7 +16,7 @@ class PipelineChurnTest {
 
     /** The 256 members that went last and their streams, what the simulator records of all lives, and whom these name. */
     private static final String REMEMBERED =
-            "Inbound[ST].*|(new )?StreamIndex.*|DeadMembers.*|Census.unlisted|Departed.*|Readers.removed|new StreamStarts|new (InboundS.*|LargeMessages|StartQuery|StreamRequests|StreamProgress|Holes|ReorderBuffer|RepairRound|RetainedRuns|TreeEdges|BitSet|MemberId|Origin)"
+            "Inbound[ST].*|(new )?StreamIndex.*|DeadMembers.*|Census.unlisted|Departed.*|Readers.removed|new StreamStarts|new (InboundS.*|LargeMessages|StartQuery|StreamRequests|StreamProgress|Holes|ReorderBuffer|RepairRound|ResponseTracker|RetainedRuns|TreeEdges|BitSet|MemberId|Origin)"
                     + "|MemberResurrectionChecker.*|(new )?FaultLog.*";
 
     @Test

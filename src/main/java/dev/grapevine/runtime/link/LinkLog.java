@@ -49,7 +49,11 @@ public final class LinkLog {
                         link.roundTrip().map(time -> time.toMillis() + " ms").orElse("unknown"),
                         link.backlogBytes() >> 10);
             case STALLED -> log.warn("{}: the link to {} is stalled; dialling a new connection", node, peer);
-            case RELAYED -> log.warn("{}: the link to {} is stalled; relaying through another member", node, peer);
+            case RELAYED ->
+                log.warn(
+                        "{}: the link to {} is stalled; relaying through another member. Check firewalls, the MTU and the 'advertise' setting of both",
+                        node,
+                        peer);
         }
     }
 }

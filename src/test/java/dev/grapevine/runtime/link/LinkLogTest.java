@@ -21,12 +21,15 @@ class LinkLogTest {
     private static final Member PEER =
             new Member(new Origin(new MemberId(1, 1), 1), "outpost", new Address("127.0.0.1", 1), "", Map.of());
 
+    private static final Map<Character, LinkState> STATES =
+            Map.of('H', LinkState.HEALTHY, 'L', LinkState.LAGGING, 'S', LinkState.STALLED, 'R', LinkState.RELAYED);
+
     /** Takes the initial of the link's state for each second. */
     private static List<String> logOf(String states) {
         LinkLog log = new LinkLog();
         return LogLines.of(LinkLog.class.getName(), () -> {
             for (int second = 0; second < states.length(); second++) {
-                LinkState state = LinkState.values()["HLSR".indexOf(states.charAt(second))];
+                LinkState state = STATES.get(states.charAt(second));
                 log.sampled(
                         "node",
                         List.of(new LinkStatus(PEER, state, Duration.ofMillis(140), 2048)),
