@@ -146,6 +146,9 @@ final class TailLossDetector {
     }
 
     private void report(Origin member, boolean wasAway) {
+        if (topics.hasBuffered(member)) {
+            joins.heard(member, out); // its messages are delivered later, even if it never returns
+        }
         if (joins.isShown(member)) {
             topics.unheard(member, wasAway, out);
         }

@@ -15,6 +15,7 @@ import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.MemberRumor;
 import dev.grapevine.protocol.frame.MembershipFrame;
 import dev.grapevine.protocol.step.Capability;
+import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.LinkLoss;
@@ -81,11 +82,25 @@ class HeldMessagesTest {
     @Test
     void whoDiesWhileItIsHeldIsShownBeforeWhatOfItWaitedForAnEarlierMessage() {
         step(new Input.LinkDown(ANN.origin(), LinkLoss.LOST));
+        step(new Input.DialFailed(ANN.address(), DialFailure.CONNECTION_REFUSED));
+        declareDead();
+        assertThat(told()).containsExactly(shown(MemberStatus.SUSPECT), GAP, THIRD, shown(MemberStatus.DEAD));
+    }
+
+    @Test
+    void aSilentMemberIsShownBeforeItsBufferedMessagesAreReleased() {
+        step(new Input.LinkDown(ANN.origin(), LinkLoss.LOST));
+        declareDead();
+        assertThat(told()).containsExactly(shown(MemberStatus.ALIVE), shown(MemberStatus.DEAD));
+        step(new Input.DialFailed(ANN.address(), DialFailure.CONNECTION_REFUSED));
+        assertThat(told()).containsExactly(GAP, THIRD);
+    }
+
+    private void declareDead() {
         step(new Input.Received(
                 member(3).origin(),
                 List.of(new MembershipFrame.Gossip(
                         List.of(new MemberRumor.Dead(ANN.origin(), 0, member(3).origin()))))));
-        assertThat(told()).containsExactly(shown(MemberStatus.ALIVE), GAP, THIRD, shown(MemberStatus.DEAD));
     }
 
     @Test

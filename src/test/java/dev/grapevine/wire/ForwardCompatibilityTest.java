@@ -2,10 +2,12 @@ package dev.grapevine.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StateOffer;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallSegment;
@@ -60,6 +62,17 @@ class ForwardCompatibilityTest {
             assertThat(codec.decode(wire).frames())
                     .as(frame.getClass().getSimpleName())
                     .containsExactly(frame, new StateOffer("after"));
+        }
+    }
+
+    @Test
+    void aConfirmationKeepsEachCombinationOfItsOptionalFields() {
+        for (CausalContext context : List.of(CausalContext.EMPTY, new RandomFrames(1).context())) {
+            List<Frame> frames = List.of(
+                    new Applied("store", 1, context, false, false), new Applied("store", 2, context, false, true));
+            ByteBuf wire = codec.encode(frames, UnpooledByteBufAllocator.DEFAULT);
+            assertThat(codec.decode(wire).frames()).isEqualTo(frames);
+            wire.release();
         }
     }
 

@@ -124,8 +124,7 @@ final class RandomFrames {
                         1 + random.nextInt(3_600_000)),
                 () -> new AntiEntropyFrame.StateRequest(name(), random.nextLong(), cursor(), 2 + random.nextInt(99)),
                 () -> new AntiEntropyFrame.AppliedQuery(name(), number(), random.nextBoolean() ? dot() : null, -1),
-                () -> new AntiEntropyFrame.Applied(
-                        name(), number(), context(), random.nextBoolean(), random.nextBoolean()),
+                () -> new AntiEntropyFrame.Applied(name(), number(), context(), random.nextBoolean(), true),
                 () -> new AntiEntropyFrame.InventoryQuery(name(), random.nextLong()),
                 () -> new AntiEntropyFrame.Inventory(
                         name(),
@@ -286,7 +285,7 @@ final class RandomFrames {
         return key == null ? null : new AntiEntropyFrame.Cursor(key, dot());
     }
 
-    private CausalContext context() {
+    CausalContext context() {
         TreeMap<Origin, Long> runs = new TreeMap<>();
         TreeMap<Origin, List<DotRange>> ahead = new TreeMap<>();
         for (int i = smallCount(); i > 0; i--) {

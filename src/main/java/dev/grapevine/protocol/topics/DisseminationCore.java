@@ -458,6 +458,12 @@ public final class DisseminationCore implements PublishCapacity {
         order.memberGone(now.nanos(), credited(now, out));
     }
 
+    /** Returns whether messages of a publisher wait for earlier ones. */
+    public boolean hasBuffered(Origin publisher) {
+        InboundSource source = inbound.table().source(publisher);
+        return source != null && source.hasBuffered();
+    }
+
     private void terminated(Origin member, Time now, Effects out) {
         ledger.memberGone(member, out);
         endStreams(member, stream -> true, now, out);

@@ -150,4 +150,8 @@ public final class InboundSource {
         isGone = false;
         isEnded = false;
     }
+
+    public boolean hasBuffered() {
+        return streams().stream().anyMatch(InboundStream::hasBuffered);
+    }
 }
