@@ -174,7 +174,7 @@ class PatternTest {
         publish("a.b", "1");
         Partition partition = cluster.partition(Set.of(0), Set.of(1));
         cluster.advance(Duration.ofSeconds(30));
-        publish("a.b", "2");
+        publish("a.b", "2".repeat(200_000)); // too much for a quiet topic
         await(topic(0, "other").publishAll(texts(20, 1 << 20)));
 
         partition.heal();

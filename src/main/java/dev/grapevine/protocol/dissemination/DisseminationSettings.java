@@ -11,8 +11,8 @@ import java.time.Duration;
  * @param maxPayloadBytes the maximum payload size in bytes, up to 64 MiB; default 4 MiB. Publishing a larger message
  *     fails, and a larger message from another member is reported as a gap. See {@link #longestMessage()}
  * @param retainedBytes how many bytes a publisher retains for retransmission, across all topics; default 16 MiB. Each
- *     message counts 64 bytes of overhead, and the oldest are evicted first. In partial-view mode a member retains the
- *     same amount again of the messages it received
+ *     message counts 64 bytes of overhead, and the oldest are evicted first. Quiet topics share a further eighth. In
+ *     partial-view mode a member retains the same amount again of the messages it received
  * @param retainedAge how long a member retains received messages in partial-view mode; default 60 s
  * @param reorderMessages how many messages of one stream are buffered while an earlier one is missing; default 16,384.
  *     A stream that publishes more than this per round trip stays behind after a loss

@@ -17,8 +17,11 @@ public final class RetainedRuns {
 
     private static final @Nullable Publications[] NONE = {};
 
-    /** How many of the oldest runs are in the reserve of the {@link RetainedWindow}. */
+    /** How many of the oldest runs are in a reserve of the {@link RetainedWindow}. */
     int reserved;
+
+    /** The bytes that the window charges for the other runs. */
+    long windowBytes;
 
     private @Nullable Publications[] ring = NONE;
 
@@ -143,24 +146,27 @@ public final class RetainedRuns {
                 .sum();
     }
 
-    /** Evicts the oldest run, and returns the bytes that it was charged. */
-    long evictRun() {
-        long cost = cost(0);
-        first = run(0).last();
-        evictOldest();
-        return cost;
+    /** Evicts the reserved runs up to a sequence. */
+    void evictReserved(long last) {
+        for (; reserved > 0 && first <= last; reserved--) {
+            evictRun();
+        }
     }
 
-    /** Evicts all messages, and returns the bytes that they were charged. */
-    long clear() {
-        long cost = 0;
+    private void evictRun() {
+        first = run(0).last();
+        evictOldest();
+    }
+
+    /** Evicts all messages. */
+    void clear() {
         while (size > 0) {
-            cost += evictRun();
+            evictRun();
         }
+        reserved = 0;
         ring = NONE;
         head = 0;
         addedAt = new long[0];
-        return cost;
     }
 
     /**

@@ -14,24 +14,34 @@ import java.util.function.Predicate;
  * exceeded, the oldest messages of all streams are evicted one by one. A queue with one entry per run, in insertion
  * order, identifies the stream that has the oldest message, so adding and evicting are O(1) per message.
  *
- * <p>Runs that a subscriber with backpressure has yet to receive move to a <em>reserve</em> of half the limit instead,
- * since its credit does not keep other topics from filling the window.
+ * <p>So that a busy topic does not displace the others, two kinds of local runs move to a <em>reserve</em> instead: those
+ * that a subscriber with backpressure has yet to receive, and those of a stream that has little in the window.
  */
 public final class RetainedWindow {
 
+    /** A stream is quiet if it takes at most one in this many of the window's bytes. */
+    private static final int QUIET_SHARE = 128;
+
     private final long limit;
+    private final long quietBytes;
     private final ArrayDeque<Entry> order = new ArrayDeque<>();
-    private final ArrayDeque<RetainedRuns> reserve = new ArrayDeque<>();
+    private final Reserve owed = new Reserve();
+    private final Reserve quiet = new Reserve();
     private final Predicate<Publications> isOwed;
     private long bytes;
-    private long reservedBytes;
 
+    /** Creates a window without reserves. */
     public RetainedWindow(long limit) {
-        this(limit, run -> false);
+        this(limit, 0, run -> false);
     }
 
     public RetainedWindow(long limit, Predicate<Publications> isOwed) {
+        this(limit, limit / QUIET_SHARE, isOwed);
+    }
+
+    private RetainedWindow(long limit, long quietBytes, Predicate<Publications> isOwed) {
         this.limit = limit;
+        this.quietBytes = quietBytes;
         this.isOwed = isOwed;
     }
 
@@ -39,15 +49,13 @@ public final class RetainedWindow {
         runs.append(run, now);
         order.addLast(new Entry(runs, now));
         for (Bytes payload : run.payloads()) {
-            bytes += Limits.cost(payload);
+            charge(runs, Limits.cost(payload));
         }
         while (bytes > limit) {
             evictOldest();
         }
-        while (!reserve.isEmpty()
-                && (reservedBytes > limit / 2 || !isOwed.test(reserve.getFirst().run(0)))) {
-            evictReserved(reserve.removeFirst());
-        }
+        owed.trim(limit / 2, isOwed);
+        quiet.trim(limit / 8, any -> true);
     }
 
     /** Evicts every run that was added at or before the given time. */
@@ -80,34 +88,54 @@ public final class RetainedWindow {
     /** Evicts everything retained of streams that will receive no more messages. */
     public void forget(List<? extends KnownStream> streams) {
         for (KnownStream stream : streams) {
-            while (stream.runs().reserved > 0) {
-                evictReserved(stream.runs());
-            }
-            bytes -= stream.runs().clear();
+            charge(stream.runs(), -stream.runs().windowBytes);
+            stream.runs().clear();
         }
-        reserve.removeIf(RetainedRuns::isEmpty);
         order.removeIf(entry -> entry.runs.isEmpty());
     }
 
     private void evictOldest() {
         RetainedRuns oldest = order.getFirst().runs;
-        if (oldest.reserved > 0 || isOwed.test(oldest.run(0))) {
+        Publications run = oldest.run(oldest.reserved);
+        Reserve reserve = isOwed.test(run) ? owed : oldest.windowBytes <= quietBytes ? quiet : null;
+        if (reserve != null) {
             long cost = oldest.cost(oldest.reserved++);
-            bytes -= cost;
-            reservedBytes += cost;
-            reserve.addLast(order.removeFirst().runs);
+            charge(oldest, -cost);
+            reserve.add(new Reserved(order.removeFirst().runs, run, cost));
             return;
         }
-        bytes -= Limits.cost(oldest.oldest());
+        oldest.evictReserved(run.last());
+        charge(oldest, -Limits.cost(oldest.oldest()));
         if (oldest.evictOldest()) {
             order.removeFirst();
         }
     }
 
-    private void evictReserved(RetainedRuns runs) {
-        runs.reserved--;
-        reservedBytes -= runs.evictRun();
+    private void charge(RetainedRuns runs, long cost) {
+        runs.windowBytes += cost;
+        bytes += cost;
     }
 
     private record Entry(RetainedRuns runs, long added) {}
+
+    private record Reserved(RetainedRuns runs, Publications run, long cost) {}
+
+    /** Runs that have left the window, oldest first. One that its stream has evicted stays charged until its turn. */
+    private static final class Reserve {
+        private final ArrayDeque<Reserved> queue = new ArrayDeque<>();
+        private long bytes;
+
+        void add(Reserved entry) {
+            queue.addLast(entry);
+            bytes += entry.cost;
+        }
+
+        void trim(long limit, Predicate<Publications> isNeeded) {
+            while (!queue.isEmpty() && (bytes > limit || !isNeeded.test(queue.getFirst().run))) {
+                Reserved oldest = queue.removeFirst();
+                bytes -= oldest.cost;
+                oldest.runs.evictReserved(oldest.run.last());
+            }
+        }
+    }
 }

@@ -87,12 +87,13 @@ class InterestRouterTest {
     @Test
     void theStartIsUnknownOnlyIfAMessageOfThatTimeIsEvicted() {
         long time = node.nanos();
+        publishMebibytes(NEWS, 1);
         node.after(SECOND);
         publishMebibytes("other", 17);
-        node.publish(2, 2);
+        node.publish(3, 3);
 
-        assertThat(resume(2, time)).containsExactly(resumed(2, 0, 2));
-        assertThat(resume(3, time + 1)).containsExactly(resumed(3, 2, 2));
+        assertThat(resume(2, time)).containsExactly(resumed(2, 0, 3));
+        assertThat(resume(3, time + 1)).containsExactly(resumed(3, 3, 3));
     }
 
     @Test

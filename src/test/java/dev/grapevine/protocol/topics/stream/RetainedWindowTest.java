@@ -29,6 +29,29 @@ class RetainedWindowTest {
         assertThat(runs.last() - runs.first() + 1).isEqualTo(8);
     }
 
+    @Test
+    void aQuietStreamOutlastsABusyOneUpToAnEighthOfTheLimit() {
+        RetainedWindow shared = new RetainedWindow(256 * Limits.cost(MESSAGE), run -> false);
+        RetainedRuns busy = new RetainedRuns();
+        for (int i = 0; i < 40; i++) {
+            add(shared, runs, 1);
+            add(shared, busy, 300);
+        }
+        assertThat(runs.last() - runs.first() + 1).isEqualTo(32);
+        assertThat(busy.last() - busy.first() + 1).isEqualTo(256);
+
+        add(shared, runs, 300);
+
+        assertThat(runs.last() - runs.first() + 1).isEqualTo(256);
+        assertThat(busy.last() - busy.first() + 1).isEqualTo(2);
+    }
+
+    private static void add(RetainedWindow window, RetainedRuns runs, int count) {
+        for (int i = 0; i < count; i++) {
+            window.add(runs, new Publications(Fixture.SELF, "t", runs.last() + 1, List.of(MESSAGE)), 0);
+        }
+    }
+
     private void addTwo() {
         window.add(runs, new Publications(Fixture.SELF, "t", runs.last() + 1, List.of(MESSAGE, MESSAGE)), 0);
     }
