@@ -1,11 +1,16 @@
 package dev.grapevine.runtime.link;
 
+import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.Frame;
+import dev.grapevine.protocol.frame.Relayed;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
@@ -46,6 +51,9 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
 
     private static final int MAX_SHARES = 1024;
 
+    /** What may overtake the backlog at a time. It leaves room in the batch for a chunk, so that the backlog moves too. */
+    private static final int QUIET_BYTES = 8 << 10;
+
     private final int maxBatchBytes;
     private final long maxBytes;
     private final boolean dropOldest;
@@ -59,6 +67,7 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
     private long requested;
     private long sentBytes;
     private long dips;
+    private boolean isPromotionDue;
     private boolean draining;
     private boolean closed;
     private @Nullable CoreSubscriber<? super List<Frame>> subscriber;
@@ -108,6 +117,50 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
         return dropped;
     }
 
+    /** Lets a frame that was just added overtake the backlog, if its topic turns out to have little queued. */
+    void expedite(SizedFrame frame) {
+        isPromotionDue |= bytes > maxBatchBytes && frame.size() <= QUIET_BYTES && topic(frame.frame()) != null;
+    }
+
+    /** Moves the quiet topics to the front, like the sparse flows of RFC 8290. Each topic keeps its order. */
+    private void promoteQuietTopics() {
+        Map<String, Integer> sizes = new LinkedHashMap<>();
+        for (SizedFrame frame : queue) {
+            String topic = topic(frame.frame());
+            if (topic != null) {
+                sizes.merge(topic, frame.size(), Integer::sum);
+            }
+        }
+        Set<String> quiet = new HashSet<>();
+        int left = QUIET_BYTES;
+        for (Map.Entry<String, Integer> topic : sizes.entrySet()) {
+            if (topic.getValue() <= left) {
+                left -= topic.getValue();
+                quiet.add(topic.getKey());
+            }
+        }
+        List<SizedFrame> backlog = new ArrayList<>();
+        for (int i = queue.size(); i > 0; i--) {
+            SizedFrame frame = queue.remove();
+            (quiet.contains(topic(frame.frame())) ? queue : backlog).add(frame);
+        }
+        queue.addAll(backlog);
+    }
+
+    /** Returns the topic of a message, or of an answer that its messages must not overtake. */
+    private static @Nullable String topic(Frame frame) {
+        if (frame instanceof Relayed relayed) {
+            return topic(relayed.frame());
+        } else if (frame instanceof DisseminationFrame.Pushed pushed) {
+            return pushed.topic();
+        } else if (frame instanceof DisseminationFrame.Chunk chunk) {
+            return chunk.topic();
+        } else if (frame instanceof DisseminationFrame.Unavailable gone) {
+            return gone.topic();
+        }
+        return frame instanceof DisseminationFrame.Resumed resumed ? resumed.topic() : null;
+    }
+
     /** Emits as many batches as the transport has requested. */
     void flush() {
         if (draining || subscriber == null) {
@@ -130,6 +183,10 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
     }
 
     private List<Frame> nextBatch() {
+        if (isPromotionDue) {
+            isPromotionDue = false;
+            promoteQuietTopics();
+        }
         SizedFrame first = queue.remove();
         long size = first.size();
         if (queue.isEmpty() || size + queue.element().size() > maxBatchBytes) {
@@ -151,7 +208,7 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
         dips += isFull() && bytes - size < HIGH_WATER ? 1 : 0;
         bytes -= size;
         sentBytes += size;
-        if (bytes < HIGH_WATER / 4 && !shares.isEmpty()) {
+        if (isNearlyEmpty() && !shares.isEmpty()) {
             shares.clear();
         }
     }
@@ -195,6 +252,10 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
             return true;
         }
         return shares.merge(source, size, (sum, more) -> Math.min(sum + more, SHARE_BYTES)) >= SHARE_BYTES;
+    }
+
+    boolean isNearlyEmpty() {
+        return bytes < HIGH_WATER / 4;
     }
 
     /** Returns whether at least {@link #HIGH_WATER} bytes are queued. */

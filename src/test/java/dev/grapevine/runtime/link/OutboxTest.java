@@ -181,6 +181,24 @@ class OutboxTest {
     }
 
     @Test
+    void aQuietTopicOvertakesTheBacklogAndEachTopicKeepsItsOrder() {
+        Outbox outbox = outbox(64 << 10, 1 << 20, false);
+        outbox.offer(frame(1, 48 << 10));
+        outbox.offer(frame(2, 48 << 10));
+        outbox.offer(frame(3, 100));
+        for (int i = 11; i <= 12; i++) {
+            var quiet = Outbox.SizedFrame.of(new Publications(ORIGIN, "quiet", i, List.of(Bytes.wrap(new byte[100]))));
+            outbox.offer(quiet);
+            outbox.expedite(quiet);
+        }
+        StepVerifier.create(outbox.map(OutboxTest::firsts))
+                .expectNext(List.of(11L, 12L, 1L))
+                .expectNext(List.of(2L, 3L))
+                .thenCancel()
+                .verify();
+    }
+
+    @Test
     void aBusyTopicIsShedFromFullUntilNearlyEmpty() {
         Outbox outbox = outbox(10_000, 10 << 20, false);
         StepVerifier.create(outbox, 0)
