@@ -15,7 +15,9 @@ import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,6 +38,10 @@ class SlowLinkTest {
     private final long[] lost = new long[5];
 
     private SimulatedCluster start(int members) {
+        return start(members, member -> true);
+    }
+
+    private SimulatedCluster start(int members, IntPredicate subscribes) {
         SimulatedCluster cluster = SimulatedCluster.builder()
                 .members(members)
                 .seed(1)
@@ -44,6 +50,9 @@ class SlowLinkTest {
         cluster.awaitMembership(ofSeconds(30));
         for (int i = 0; i < members; i++) {
             int member = i;
+            if (!subscribes.test(member)) {
+                continue;
+            }
             feed(cluster, i).deliveries().subscribe(delivery -> {
                 if (delivery instanceof Gap<Bytes> gap) {
                     lost[member] += gap.count();
@@ -118,7 +127,7 @@ class SlowLinkTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"10, 0, 10000", "100, 0, 10000", "10000, 40, 10000", "10, 0, 1000000"})
+    @CsvSource({"10, 0, 10000", "100, 0, 10000", "10000, 40, 10000", "10, 0, 1000000", "1, 0, 1000000"})
     void aThinOrDistantLinkDoesNotPaceABurst(int mbit, int oneWayMillis, int bytes) {
         SimulatedCluster cluster = start(3);
         cluster.faults().thinLink(1, mbit * MBIT).distantLink(1, ofMillis(oneWayMillis));
@@ -127,7 +136,7 @@ class SlowLinkTest {
 
         cluster.advance(ofSeconds(2));
         assertThat(received[2]).isEqualTo(count);
-        cluster.advance(ofSeconds(30));
+        cluster.advance(ofSeconds(mbit == 1 ? 200 : 30));
         assertThat(received[1] + lost[1]).isEqualTo(count);
     }
 
@@ -139,6 +148,102 @@ class SlowLinkTest {
         cluster.await(burst(cluster, 5000, 40_000), ofSeconds(200));
         cluster.advance(ofSeconds(2));
         assertThat(received).startsWith(5000, 5000, 5000);
+    }
+
+    /** Publishes a small message twice per second for 20 s, and returns their delays at one member. */
+    private static List<Duration> publishNews(SimulatedCluster cluster, int receiver) {
+        List<Duration> delays = new ArrayList<>();
+        cluster.node(receiver)
+                .topic("news", Codecs.utf8())
+                .messages()
+                .subscribe(news -> delays.add(cluster.time().minus(Duration.parse(news.value()))));
+        Flux.interval(ofMillis(500), cluster.scheduler())
+                .take(40)
+                .flatMap(tick -> cluster.node(0)
+                        .topic("news", Codecs.utf8())
+                        .publish(cluster.time().toString()))
+                .subscribe();
+        return delays;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 10000", "2, 100000", "2, 1000000", "3, 10000"})
+    void aBurstWaitsForItsOnlyReceiverWhileOtherTopicsContinue(int members, int bytes) {
+        SimulatedCluster cluster = start(members, member -> member == 1);
+        List<Duration> delays = publishNews(cluster, 0);
+        cluster.faults().stall(1, ofSeconds(3));
+        burst(cluster, 40_000_000 / bytes, bytes).subscribe();
+        cluster.advance(ofSeconds(21));
+
+        assertThat(received[1]).isEqualTo(40_000_000 / bytes);
+        assertThat(delays).hasSize(40).allMatch(delay -> delay.toMillis() < 1200);
+    }
+
+    @Test
+    void largeMessagesReachTheirOnlyReceiverOverAThinLink() {
+        SimulatedCluster cluster = start(2, member -> member == 1);
+        cluster.faults().thinLink(1, MBIT);
+        burst(cluster, 30, 1_000_000).subscribe();
+        cluster.advance(ofSeconds(300));
+        assertThat(received[1]).isEqualTo(30);
+    }
+
+    @Test
+    void aBurstGivesUpOnAnOnlyReceiverThatTakesNothing() {
+        SimulatedCluster cluster = start(2, member -> member == 1);
+        cluster.faults().mtuBlackHole(1);
+        cluster.await(burst(cluster, 4000, 10_000), ofSeconds(10));
+    }
+
+    @Test
+    void aPausedMemberDoesNotHoldUpThePublishersOwnSubscriber() {
+        SimulatedCluster cluster = start(2);
+        cluster.faults().stall(1, ofSeconds(3));
+        burst(cluster, 4000, 10_000).subscribe();
+        cluster.advance(ofMillis(1200));
+        assertThat(received[0]).isEqualTo(4000);
+    }
+
+    @Test
+    void aThinLinkThatPacesABurstIsLaggingButLosesNothing() {
+        SimulatedCluster cluster = start(2);
+        cluster.faults().thinLink(1, 10 * MBIT);
+        burst(cluster, 3000, 10_000).subscribe();
+        for (int i = 0; i < 10; i++) {
+            cluster.advance(ofMillis(2300));
+            assertThat(cluster.node(0).links()).extracting(LinkStatus::state).containsOnly(LinkState.LAGGING);
+        }
+        cluster.advance(ofSeconds(7));
+        assertThat(received[1]).isEqualTo(3000);
+        assertThat(cluster.node(0).links()).extracting(LinkStatus::state).containsOnly(LinkState.HEALTHY);
+    }
+
+    @Test
+    void aBurstDoesNotEvictAQuietTopicThatAMemberHasMissed() {
+        SimulatedCluster cluster = start(3);
+        List<Duration> delays = publishNews(cluster, 1);
+        cluster.faults().isolate(1, Set.of());
+        cluster.advance(ofSeconds(20));
+        cluster.await(burst(cluster, 4000, 10_000), ofSeconds(2));
+        cluster.heal();
+        cluster.advance(ofSeconds(30));
+        assertThat(delays).hasSize(40);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void aQuietTopicOvertakesTheBacklogOfAThinLink(int members) {
+        SimulatedCluster cluster = start(members);
+        cluster.faults().thinLink(1, 2 * MBIT);
+        burst(cluster, 3000, 10_000).subscribe();
+        cluster.advance(ofSeconds(10));
+        List<Duration> delays = publishNews(cluster, 1);
+        cluster.advance(ofSeconds(5));
+        cluster.faults().forgetConnections(1);
+        cluster.advance(ofSeconds(17));
+
+        assertThat(delays).hasSize(40).allMatch(delay -> delay.toSeconds() < 5);
+        assertThat(delays.subList(0, 5)).allMatch(delay -> delay.toMillis() < 1500);
     }
 
     @Test

@@ -177,6 +177,7 @@ class BacklogTest {
     @Test
     void eachCauseOfHiddenLossIsNamed() {
         FlowScenario s = withBudget(64);
+        s.read(s.topic(0), 0); // a burst would wait for its only receiver
         s.topic(1)
                 .messages(1, Overflow.DROP_NEWEST)
                 .concatMap(message -> Mono.never())

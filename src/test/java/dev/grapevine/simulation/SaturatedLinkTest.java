@@ -47,10 +47,10 @@ class SaturatedLinkTest {
                 .topic(topic, Codecs.utf8())
                 .messages()
                 .map(Message::value)
-                .subscribe(sent -> took.add(cluster.time().toNanos() - Long.parseLong(sent)));
+                .subscribe(sent -> took.add(cluster.time().toNanos() - Long.parseLong(sent.strip())));
+        String padding = " ".repeat(9_000); // a smaller message overtakes on a lagging link at any priority
         for (int i = 1; i <= 20; i++) {
-            sender.publish(String.valueOf(cluster.time().toNanos()), priority)
-                    .subscribe(nothing -> {}, cluster::broken);
+            sender.publish(cluster.time().toNanos() + padding, priority).subscribe(nothing -> {}, cluster::broken);
             int expected = i;
             assertThat(cluster.runUntil(() -> took.size() == expected, Duration.ofSeconds(30)))
                     .isTrue();

@@ -35,6 +35,13 @@ final class LagDetector {
     private long held;
     private long busy;
     private long sent;
+    private boolean hasFinishedEarly;
+
+    /** The time for which a skipped link has taken nothing. */
+    private long silence;
+
+    /** Until when the link counts as lagging because it has paced publishers at a thin rate. */
+    private long thinUntil;
 
     /** The time for which an outbox has been full without a dip. */
     private long stuck;
@@ -45,6 +52,19 @@ final class LagDetector {
 
     boolean isSkipped() {
         return isSkipped;
+    }
+
+    boolean isLagging(long now) {
+        return isSkipped || now < thinUntil;
+    }
+
+    boolean isSilent() {
+        return silence >= RECOVERY_NANOS;
+    }
+
+    /** Records that the peer took its part of a burst before the first sample, so that it counts as a receiver. */
+    void finishedEarly() {
+        hasFinishedEarly = true;
     }
 
     /** A new connection takes a window of frames, which does not show that a pause has ended. */
@@ -66,6 +86,8 @@ final class LagDetector {
         busy += Math.max(0, load.busyNanos() - previous.busyNanos());
         long taken = Math.max(0, load.sentBytes() - previous.sentBytes());
         sent += taken;
+        silence = isSkipped && taken == 0 ? silence + interval : 0;
+        hasFinishedEarly &= interval > 0;
         stuck = load.isFull() && latest != null && load.dips() == latest.dips() ? stuck + interval : 0;
         latest = load;
         if (isSkipped) {
@@ -104,6 +126,9 @@ final class LagDetector {
                             && (peer.isSlowAmong(peers) || (areCallsLate && peer.isThinAmong(peers))))
                     .toList()
                     .forEach(peer -> peer.skip(peer.stuck >= GRACE_NANOS / 2, now));
+            peers.stream()
+                    .filter(peer -> peer.isBottleneck() && peer.isThinAmong(peers))
+                    .forEach(peer -> peer.thinUntil = now + 2 * GRACE_NANOS);
             peers.forEach(LagDetector::reset);
         }
     }
@@ -117,7 +142,7 @@ final class LagDetector {
         int receivers = 0;
         int faster = 0;
         for (LagDetector other : peers) {
-            if (other != this && 2 * other.sent >= sent) {
+            if (other != this && (other.hasFinishedEarly || 2 * other.sent >= sent)) {
                 receivers++;
                 faster += SLOW_FACTOR * other.busy < busy ? 1 : 0;
             }
@@ -148,5 +173,6 @@ final class LagDetector {
         held = 0;
         busy = 0;
         sent = 0;
+        hasFinishedEarly = false;
     }
 }

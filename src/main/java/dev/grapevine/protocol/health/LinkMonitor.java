@@ -174,8 +174,9 @@ public final class LinkMonitor {
      * Records the state of the outboxes.
      *
      * @param isFetching tests whether publishers wait for a peer to fetch retained messages
+     * @param hasJustFetched tests whether a peer has just completed that
      */
-    public void sample(Input.LinksLoaded sample, Predicate<Origin> isFetching) {
+    public void sample(Input.LinksLoaded sample, Predicate<Origin> isFetching, Predicate<Origin> hasJustFetched) {
         long interval = stepNanos - sampledAt > maxGap ? 0 : stepNanos - sampledAt;
         sampledAt = stepNanos;
         List<LagDetector> waitedFor = new ArrayList<>();
@@ -188,6 +189,9 @@ public final class LinkMonitor {
                         !peer.isRelayed && peer.pings.isBroken(now),
                         interval,
                         now);
+                if (interval == 0 && hasJustFetched.test(load.peer())) {
+                    peer.lag.finishedEarly();
+                }
                 if (!peer.lag.isSkipped()) {
                     waitedFor.add(peer.lag);
                 }
@@ -238,7 +242,7 @@ public final class LinkMonitor {
     }
 
     private void report(Peer peer) {
-        LinkState state = peer.state();
+        LinkState state = peer.state(now);
         if (state != peer.reported.state() || peer.lag.isSkipped() != peer.reported.isSkipped()) {
             peer.reported = new Effect.LinkChanged(peer.member.origin(), state, peer.lag.isSkipped());
             listener.accept(peer.reported);
@@ -250,12 +254,22 @@ public final class LinkMonitor {
         Peer peer = peers.get(origin);
         return peer == null
                 ? removed.containsKey(origin)
-                : peer.state() != LinkState.HEALTHY || peer.pings.wasSlow(now);
+                : peer.state(now) != LinkState.HEALTHY || peer.pings.wasSlow(now);
     }
 
     public boolean isSkipped(Origin origin) {
         Peer peer = peers.get(origin);
         return peer != null && peer.lag.isSkipped();
+    }
+
+    /** Returns whether a peer's own link is slow or paused, rather than healthy or beyond hope. */
+    public boolean mayCatchUp(Origin origin) {
+        Peer peer = peers.get(origin);
+        return peer != null
+                && isDoubtful(origin)
+                && !peer.isRelayed
+                && !peer.pings.stallsRepeatedly()
+                && !peer.lag.isSilent();
     }
 
     /** Returns the state of a link; stalled if there is none. */
@@ -267,7 +281,10 @@ public final class LinkMonitor {
     public List<LinkStatus> statuses(ToLongFunction<Origin> backlog) {
         return peers.values().stream()
                 .map(peer -> new LinkStatus(
-                        peer.member, peer.state(), peer.pings.roundTrip(), backlog.applyAsLong(peer.member.origin())))
+                        peer.member,
+                        peer.state(now),
+                        peer.pings.roundTrip(),
+                        backlog.applyAsLong(peer.member.origin())))
                 .toList();
     }
 
@@ -285,11 +302,11 @@ public final class LinkMonitor {
             this.reported = new Effect.LinkChanged(member.origin(), LinkState.HEALTHY, false);
         }
 
-        LinkState state() {
+        LinkState state(long now) {
             if (!isLinked || pings.isStalled()) {
                 return isRelayed ? LinkState.RELAYED : LinkState.STALLED;
             }
-            return pings.isLate() || lag.isSkipped() ? LinkState.LAGGING : LinkState.HEALTHY;
+            return pings.isLate() || lag.isLagging(now) ? LinkState.LAGGING : LinkState.HEALTHY;
         }
     }
 }

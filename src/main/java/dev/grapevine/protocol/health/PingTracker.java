@@ -138,7 +138,11 @@ final class PingTracker {
 
     /** Returns whether the link has been stalled for as long as publishers would wait, or despite a new connection. */
     boolean isBroken(long now) {
-        return replacements > 1 || (isStalled && now - awaitedSince >= LagDetector.GRACE_NANOS);
+        return stallsRepeatedly() || (isStalled && now - awaitedSince >= LagDetector.GRACE_NANOS);
+    }
+
+    boolean stallsRepeatedly() {
+        return replacements > 1;
     }
 
     boolean isAwaiting() {

@@ -1,5 +1,7 @@
 package dev.grapevine.protocol.step;
 
+import dev.grapevine.membership.Origin;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,4 +57,11 @@ public interface PublishCapacity {
      * @param nanos the current {@link Time#nanos()}
      */
     boolean isCaughtUp(long nanos);
+
+    /**
+     * Returns whether a burst waits for a lagging peer, because skipping the stream's only receiver would benefit nobody.
+     *
+     * @param isBacklogged tests whether a peer's outbox might shed another batch
+     */
+    boolean awaitsOnlyReceiver(String stream, Predicate<Origin> isBacklogged, long now);
 }

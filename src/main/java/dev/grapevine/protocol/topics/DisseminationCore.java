@@ -111,6 +111,7 @@ public final class DisseminationCore implements PublishCapacity {
     private final StartOrderResolver startOrder;
     private final CreditIssuer issuer;
     private final CreditLedger ledger;
+    private Predicate<Origin> mayCatchUp = peer -> false;
     private final JoinGuard joinGuard;
     private boolean hasSweepDue;
     private long sweepDue;
@@ -223,9 +224,29 @@ public final class DisseminationCore implements PublishCapacity {
         replays.setJoiningCheck(isJoining);
     }
 
-    /** Sets the test of whether a peer's link is too slow for publishers to wait until it has fetched. */
-    public void setSkipCheck(Predicate<Origin> isSkipped) {
+    /**
+     * Sets the verdicts on the peers' links.
+     *
+     * @param isSkipped tests whether a link is too slow for publishers to wait until the peer has fetched
+     * @param mayCatchUp tests whether a link is unhealthy, but worth waiting for if that delays nobody else
+     */
+    public void setLinkChecks(Predicate<Origin> isSkipped, Predicate<Origin> mayCatchUp) {
         local.setSkipCheck(isSkipped);
+        this.mayCatchUp = mayCatchUp;
+    }
+
+    @Override
+    public boolean awaitsOnlyReceiver(String stream, Predicate<Origin> isBacklogged, long now) {
+        Origin peer = local.onlyReceiver(stream);
+        return peer != null
+                && mayCatchUp.test(peer)
+                && !inbound.interest().hasSubscribers(stream)
+                && (isBacklogged.test(peer) || local.hasFetchBacklog(peer, now));
+    }
+
+    /** Returns whether a peer has just fetched the last of the large messages. */
+    public boolean hasJustFetched(Origin peer, Time now) {
+        return local.hasJustFetched(peer, now.nanos());
     }
 
     /** Returns whether publishers would have to wait for a peer to fetch retained messages. */

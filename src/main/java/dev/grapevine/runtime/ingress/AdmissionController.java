@@ -27,7 +27,7 @@ import reactor.core.scheduler.Scheduler;
  * fetched enough of the earlier ones, without delaying small ones.
  *
  * <p>A flow that runs out of credit is <em>throttled</em>: it moves to a queue of its own, which takes turns only while
- * it has credit, so it delays no other topic.
+ * it has credit, so it delays no other topic. So does a burst that waits for its only receiver.
  *
  * <p>Nothing is admitted from within a step of the core. Such messages would be queued until the step ends, invisible
  * to the outboxes, and there would seem to be capacity for all of them.
@@ -58,6 +58,11 @@ public final class AdmissionController {
          * @param isLarge whether the message is large
          */
         boolean isThere(Priority priority, boolean isLarge);
+
+        /** See {@link dev.grapevine.protocol.step.PublishCapacity#awaitsOnlyReceiver}. */
+        default boolean awaitsOnlyReceiver(PublishFlow flow) {
+            return false;
+        }
 
         /** Returns whether this stream exists or can be created within {@code maxStreams}. */
         default boolean isForStream(String stream) {
@@ -342,7 +347,8 @@ public final class AdmissionController {
         for (WaitQueue queue : queues) {
             if (!queue.isEmpty()
                     && (first == null || queue.isBefore(first))
-                    && room.isThere(queue.priority, queue.first().isLarge())) {
+                    && room.isThere(queue.priority, queue.first().isLarge())
+                    && (queue.owner == null || !room.awaitsOnlyReceiver(queue.owner))) {
                 first = queue;
             }
         }
@@ -355,7 +361,7 @@ public final class AdmissionController {
         }
         PublishFlow flow = queue.first().flow();
         long credit = room.credit(flow);
-        if (queue.owner == null && (credit <= 0 || isThrottled(flow))) {
+        if (queue.owner == null && (credit <= 0 || isThrottled(flow) || room.awaitsOnlyReceiver(flow))) {
             throttle(queue, flow);
         } else if (credit <= 0) {
             parkAllWithoutCredit();

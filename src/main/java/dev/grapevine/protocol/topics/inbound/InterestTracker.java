@@ -90,6 +90,10 @@ public final class InterestTracker {
         this.subscriptions = subscriptions;
     }
 
+    public boolean hasSubscribers(String stream) {
+        return subscriptions.since(stream) != null;
+    }
+
     /** Starts muting, now that all local subscribers are known. */
     public void enable() {
         isEnabled = true;

@@ -4,6 +4,7 @@ import dev.grapevine.protocol.topics.stream.KnownStream;
 import dev.grapevine.protocol.topics.stream.Limits;
 import java.util.ArrayDeque;
 import java.util.Iterator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the large messages that were announced to one peer and that it has yet to fetch, so that publishers get
@@ -20,8 +21,14 @@ final class FetchBacklog {
     private long fetchedAt;
     private boolean isSuspended;
 
+    /** The bytes to fetch including those that a suspension has dropped, which on a thin link happens between chunks. */
+    private long total;
+
+    private @Nullable Long servedAt;
+
     /** Adds an announced message to the backlog. */
     void announced(KnownStream stream, long sequence, int length, long now) {
+        total += length;
         if (isSuspended) {
             return;
         }
@@ -41,8 +48,11 @@ final class FetchBacklog {
      */
     void fetched(KnownStream stream, long sequence, int length, long now) {
         isSuspended = false;
+        servedAt = now;
+        total = Math.max(0, total - length);
         if (settle(stream, sequence, length) > 0) {
             fetchedAt = now;
+            total = bytes;
         }
     }
 
@@ -70,6 +80,19 @@ final class FetchBacklog {
     /** Returns how many bytes the peer has yet to fetch, or 0 if it has stalled. */
     long bytes(long now) {
         return isStalled(now) ? 0 : bytes;
+    }
+
+    /** Returns whether the peer has more than a limit to fetch, with a longer timeout than {@link #bytes} has. */
+    boolean exceeds(long limit, long timeout, long now) {
+        return total > limit && (now - fetchedAt < timeout || wasServedWithin(timeout, now));
+    }
+
+    boolean isJustFetched(long now) {
+        return total == 0 && wasServedWithin(Limits.UNFETCHED_NANOS, now);
+    }
+
+    private boolean wasServedWithin(long nanos, long now) {
+        return servedAt != null && now - servedAt < nanos;
     }
 
     private boolean isStalled(long now) {

@@ -246,6 +246,32 @@ public final class LocalStreams {
         return reader != null && (reader.unfetched().bytes(now) > maxUnfetched || interest.isBehind(reader, now));
     }
 
+    /** Like {@link #isFetching} for large messages, but also true for a peer that has recently stalled. */
+    public boolean hasFetchBacklog(Origin peer, long now) {
+        RemoteReader reader = readers.linked(peer);
+        return reader != null && reader.unfetched().exceeds(maxUnfetched, RECENT_NANOS, now);
+    }
+
+    public boolean hasJustFetched(Origin peer, long now) {
+        RemoteReader reader = readers.linked(peer);
+        return reader != null && reader.unfetched().isJustFetched(now);
+    }
+
+    /** Returns the peer of a full mesh that alone has not muted a stream, or null. */
+    public @Nullable Origin onlyReceiver(String topic) {
+        LocalStream stream = streams.find(topic);
+        Origin only = null;
+        for (RemoteReader peer : readers.linked()) {
+            if (stream == null || !peer.mutes(stream)) {
+                if (only != null) {
+                    return null;
+                }
+                only = peer.origin();
+            }
+        }
+        return topology.isPartial() ? null : only;
+    }
+
     public void setSkipCheck(Predicate<Origin> isSkipped) {
         readers.setSkipCheck(isSkipped);
     }
