@@ -130,7 +130,7 @@ public final class NodeCore {
         this.stores = new AntiEntropyCore(self.origin(), lifecycle, settings.antiEntropy(), random, now, capabilities);
         overlay.deployment().setStartingCheck(stores::lacksReadyPeer);
         stores.setSlowCheck(links::isDoubtful);
-        topics.setSkipCheck(links::isSkipped);
+        topics.setLinkChecks(links::isSkipped, links::mayCatchUp);
         topics.setJoiningCheck(this::mayLackMembers);
         this.rumors =
                 new StoreRumors(settings.rumors(), stores, () -> swim.present().size(), random, now);
@@ -199,7 +199,7 @@ public final class NodeCore {
         } else if (input instanceof Input.Redialled redialled) {
             links.check(redialled.peer());
         } else if (input instanceof Input.LinksLoaded loaded) {
-            links.sample(loaded, peer -> topics.isFetching(peer, now));
+            links.sample(loaded, peer -> topics.isFetching(peer, now), peer -> topics.hasJustFetched(peer, now));
         } else if (input instanceof Input.Seeds seeds) {
             overlay.seeds(seeds, now, out);
         } else {

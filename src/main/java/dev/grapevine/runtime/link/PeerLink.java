@@ -29,6 +29,9 @@ final class PeerLink {
     /** Whether publishers do not wait for the peer. */
     boolean isSkipped;
 
+    /** Whether quiet topics overtake the backlog on all lanes. */
+    boolean isUnhealthy;
+
     /** Whether the connection is to be replaced. */
     boolean isStalled;
 
@@ -88,6 +91,7 @@ final class PeerLink {
     /** Moves the queued frames to another link to the same peer. */
     void moveTo(PeerLink next) {
         next.isSkipped = isSkipped;
+        next.isUnhealthy = isUnhealthy;
         for (Lane lane : Lane.values()) {
             outbox(lane).moveTo(next.outbox(lane));
         }

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.link;
 
 import dev.grapevine.membership.Address;
+import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineObserver;
@@ -11,6 +12,7 @@ import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.Relayed;
+import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.overlay.LinkChoice;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
@@ -244,6 +246,9 @@ public final class PeerLinks implements AdmissionController.Room {
         if (dropped > 0) {
             observer.framesDropped(DropReason.OUTBOX_FULL, lane, dropped);
         }
+        if (lane == Lane.BULK || peer.isUnhealthy) {
+            outbox.expedite(measured);
+        }
         dirty.add(peer);
     }
 
@@ -277,6 +282,7 @@ public final class PeerLinks implements AdmissionController.Room {
         PeerLink peer = links.get(change.peer());
         if (peer != null) {
             peer.isSkipped = change.isSkipped();
+            peer.isUnhealthy = change.state() != LinkState.HEALTHY;
             peer.isStalled = change.isStalled();
         }
     }
@@ -343,6 +349,22 @@ public final class PeerLinks implements AdmissionController.Room {
             }
         }
         return false;
+    }
+
+    @Override
+    public boolean awaitsOnlyReceiver(PublishFlow flow) {
+        Lane lane = StreamName.isCritical(flow.stream()) ? Lane.CRITICAL : Lane.DATA;
+        return flow.bulk()
+                && core != null
+                && core.awaitsOnlyReceiver(
+                        flow.stream(),
+                        origin -> {
+                            PeerLink peer = links.get(origin);
+                            return peer != null
+                                    && peer.isSkipped
+                                    && !peer.outbox(lane).isNearlyEmpty();
+                        },
+                        nanos.getAsLong());
     }
 
     @Override
