@@ -79,6 +79,11 @@ final class PeerLink {
         return control.bytes() + critical.bytes() + data.bytes() + bulk.bytes();
     }
 
+    /** The pings and heartbeats that pile up on a stalled link are not worth waiting for. */
+    boolean isDrained() {
+        return queuedBytes() == (isStalled ? control.bytes() : 0);
+    }
+
     boolean isFull() {
         return data.isFull() || critical.isFull();
     }

@@ -407,7 +407,7 @@ public final class PeerLinks implements AdmissionController.Room {
     }
 
     public boolean isDrained() {
-        return links.values().stream().allMatch(peer -> peer.queuedBytes() == 0);
+        return links.values().stream().allMatch(PeerLink::isDrained);
     }
 
     int size() {
