@@ -275,6 +275,12 @@ public final class DisseminationCore implements PublishCapacity {
         local.expectRepairs(now.nanos());
     }
 
+    /** Returns whether messages of a publisher are known to be missing here, or are still being fetched. */
+    public boolean isBehind(Origin publisher) {
+        InboundSource source = inbound.table().source(publisher);
+        return source != null && source.isBehind();
+    }
+
     public boolean hasPublished() {
         return !local.streams().isEmpty();
     }

@@ -88,6 +88,10 @@ public final class InboundSource {
         idle.add(topic, last);
     }
 
+    public boolean isBehind() {
+        return streams().stream().anyMatch(stream -> stream.last() < stream.knownLast());
+    }
+
     /** Returns the number of recorded positions. */
     int positions() {
         return idle == null ? 0 : idle.size();
