@@ -13,16 +13,19 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Finds out whether peers have read a stopping member's last messages, which a paused one loses if the link closes.
- * Messages are not acknowledged, so a credit request follows them on their lane. Older releases answer it too.
+ * Messages are not acknowledged, so a credit request follows the final digest on each of their lanes. A peer answers
+ * once it lacks nothing; older releases answer immediately.
  */
 @NullMarked
 final class FinalReceipts {
 
-    private static final String STREAM = "grapevine.receipt";
+    private static final String NORMAL = "grapevine.receipt";
+    private static final String CRITICAL = "grapevine.receipt.critical";
+    private static final Set<String> STREAMS = Set.of(NORMAL, CRITICAL);
     private static final long RETRY_NANOS = 500_000_000L;
 
     private final Map<Origin, Long> askedAt = new HashMap<>();
-    private final Set<Origin> received = new HashSet<>();
+    private final Map<Origin, Set<String>> outstanding = new HashMap<>();
     private final TailLossDetector digests;
     private final Effects out;
 
@@ -34,19 +37,27 @@ final class FinalReceipts {
     /** Asks a linked peer if that is due, and returns whether its receipt is outstanding. */
     boolean await(Origin peer, long now) {
         Long last = askedAt.get(peer);
-        if (!received.contains(peer) && (last == null || now - last >= RETRY_NANOS)) {
+        outstanding.computeIfAbsent(peer, first -> new HashSet<>(STREAMS));
+        if (isAwaited(peer) && (last == null || now - last >= RETRY_NANOS)) {
             askedAt.put(peer, now);
             digests.finish(Set.of(peer));
-            out.add(new Effect.Send(peer, Lane.DATA, new DisseminationFrame.CreditRequest(STREAM)));
+            out.add(new Effect.Send(peer, Lane.DATA, new DisseminationFrame.CreditRequest(NORMAL)));
+            out.add(new Effect.Send(peer, Lane.CRITICAL, new DisseminationFrame.CreditRequest(CRITICAL)));
         }
-        return !received.contains(peer);
+        return isAwaited(peer);
+    }
+
+    boolean isAwaited(Origin peer) {
+        return !outstanding.getOrDefault(peer, Set.of()).isEmpty();
+    }
+
+    static boolean isRequest(DisseminationFrame frame) {
+        return frame instanceof DisseminationFrame.CreditRequest request && STREAMS.contains(request.topic());
     }
 
     void receive(Origin peer, DisseminationFrame frame) {
-        if (frame instanceof DisseminationFrame.Credit credit
-                && credit.topic().equals(STREAM)
-                && askedAt.containsKey(peer)) {
-            received.add(peer);
+        if (frame instanceof DisseminationFrame.Credit credit && outstanding.containsKey(peer)) {
+            outstanding.get(peer).remove(credit.topic());
         }
     }
 }

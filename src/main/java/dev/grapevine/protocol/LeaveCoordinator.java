@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Hands over the data that only this member holds, in two rounds: at the leave, and at the stop for what was written
- * since. A round polls the remaining members until together they have applied everything, or until its timeout.
+ * since. A round polls the remaining members until together they have applied everything, or until its timeout. In the
+ * last round, the timeout restarts whenever an awaited peer is heard, so that a slow link gets all the time that is left.
  *
  * <p>The leave is announced first, so that other leaving members do not hand their data over to this one. Only a member
  * with data and without a link waits for one, because it dials no seeds after the announcement.
@@ -60,6 +61,8 @@ final class LeaveCoordinator {
         /** Returns how many linked members have yet to confirm the last messages. A late one may request repairs. */
         int awaitReceipts(boolean areLate);
 
+        boolean owesReceipt(Origin peer);
+
         /** Announces the leave; {@link LeaveCoordinator#confirmed} follows. */
         void announce();
     }
@@ -73,13 +76,16 @@ final class LeaveCoordinator {
     private @Nullable Map<String, DotSet> target;
 
     private boolean confirmed;
+    private boolean owesState;
     private long since;
     private long limit;
+    private long maxNanos;
     private long nextPoll;
     private long redialFrom;
+    private long heardAt;
     private long transferred;
 
-    /** The amount of data that was abandoned. It is not waited for again unless a new link opens. */
+    /** The amount of data that was abandoned because the peers were silent. It is not waited for until one is heard. */
     private long givenUp;
 
     LeaveCoordinator(Lifecycle lifecycle, AntiEntropyCore stores, Cluster cluster, Duration timeout) {
@@ -100,9 +106,11 @@ final class LeaveCoordinator {
         target = stores.snapshot();
         transferred += leftBehind(target);
         since = now.nanos();
+        this.maxNanos = maxNanos;
         limit = Durations.toNanos(timeout, maxNanos);
         nextPoll = since;
         redialFrom = since;
+        heardAt = since;
     }
 
     void announce() {
@@ -116,8 +124,16 @@ final class LeaveCoordinator {
         confirmed = true;
     }
 
-    void linkUp() {
+    void heard(Origin peer, Time now) {
+        if (!lifecycle.hasReached(Phase.LEAVING) || !cluster.stays(peer)) {
+            return;
+        }
         givenUp = 0;
+        heardAt = now.nanos();
+        if (lifecycle.hasReached(Phase.HANDING_OVER) && (owesState || cluster.owesReceipt(peer))) {
+            long waited = Math.min(now.nanos() - since, maxNanos);
+            limit = waited + Durations.toNanos(timeout, maxNanos - waited);
+        }
     }
 
     /** Ends a step. Redials also between the rounds, so that a kill during the drain finds the data replicated. */
@@ -134,7 +150,7 @@ final class LeaveCoordinator {
         }
         long waited = now.nanos() - since;
         long alone = stores.heldAlone(target, cluster::stays);
-        boolean owesState = alone > 0 && alone != givenUp && waited < limit;
+        owesState = alone > 0 && alone != givenUp && waited < limit;
         boolean isFinal = lifecycle.hasReached(Phase.HANDING_OVER);
         boolean awaitsReaders = isFinal && cluster.hasPublished();
         int silent = awaitsReaders ? cluster.awaitReceipts(waited >= POLL_NANOS) : 0;
@@ -160,7 +176,7 @@ final class LeaveCoordinator {
         boolean owesMessages = cluster.isSeeking()
                 || (readers > 0 && (now.nanos() - redialFrom < REDIAL_NANOS || !cluster.isLinked()));
         if ((isFinal || confirmed) && (!owesMessages || waited >= limit)) {
-            givenUp = alone;
+            givenUp = now.nanos() - heardAt >= limit / 2 ? alone : 0;
             long left = endRound();
             out.add(isFinal ? new Effect.HandedOver(left, transferred, readers) : new Effect.LeaveConfirmed());
         }

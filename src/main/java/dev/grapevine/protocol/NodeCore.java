@@ -293,6 +293,7 @@ public final class NodeCore {
             return; // in flight when the link was replaced or closed; every protocol repairs the loss
         }
         links.received(peer, received.frames());
+        departure.heard(peer, now);
         for (Frame frame : received.frames()) {
             monitor.begins(peer, frame, now);
             receive(peer, frame, now);
@@ -311,7 +312,9 @@ public final class NodeCore {
         } else if (frame instanceof DisseminationFrame publication) {
             tailLoss.heard(peer, publication, now.nanos());
             receipts.receive(peer, publication);
-            topics.receive(peer, publication, now, out);
+            if (!FinalReceipts.isRequest(publication) || !topics.isBehind(peer)) {
+                topics.receive(peer, publication, now, out);
+            }
         } else if (frame instanceof MembershipFrame membership) {
             swim.receive(peer, membership, now, fromSwim(now));
         } else if (frame instanceof AntiEntropyFrame.Applied answer) {
@@ -526,7 +529,6 @@ public final class NodeCore {
         notifyNeighbours(now);
         stores.greet(peer, now, out);
         stores.linkUp(peer, now, out);
-        departure.linkUp();
         rumors.linkUp(peer);
         calls.linkUp(up.peer(), capabilities.supports(peer, Capability.CALLS));
         if (monitor.isBanned(peer.id(), now)) {
@@ -729,6 +731,7 @@ public final class NodeCore {
 
         @Override
         public void received(Origin sender, Frame frame) {
+            departure.heard(sender, latest);
             receive(sender, frame, latest);
         }
     }
@@ -779,6 +782,11 @@ public final class NodeCore {
                 topics.expectRepairs(latest);
             }
             return outstanding;
+        }
+
+        @Override
+        public boolean owesReceipt(Origin peer) {
+            return receipts.isAwaited(peer);
         }
 
         @Override

@@ -385,7 +385,8 @@ public record GrapevineProperties(
      * @param readyTimeout Maximum time that startup waits for the initial sync. After it, the application accepts
      *     traffic with incomplete data.
      * @param handOverTimeout Maximum time that shutdown waits for a peer to receive the data that only this instance
-     *     holds. Applies once when the node leaves and again when it stops. Set to 0 to skip the wait.
+     *     holds. Applies once when the node leaves and again when it stops, where it restarts whenever the peer
+     *     answers. Set to 0 to skip the wait.
      * @param readyGracePeriod Time for which startup retries unreachable seeds before it assumes that this is the first
      *     instance.
      * @param readyWhenRefused Whether an instance that its cluster refuses (TLS, admission rule, version) starts

@@ -205,6 +205,11 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
     }
 
     @Override
+    public boolean owesReceipt(Origin peer) {
+        return false;
+    }
+
+    @Override
     public void announce() {
         effects.add(new Effect.JoinChanged(null));
     }

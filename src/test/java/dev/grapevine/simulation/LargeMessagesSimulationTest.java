@@ -113,12 +113,12 @@ class LargeMessagesSimulationTest {
     }
 
     @Test
-    void whoStopsDoesNotWaitForPeersThatWouldTakeVeryLong() {
+    void aStopServesPeersThatWouldTakeVeryLongOnlyUntilItsDeadline() {
         begin();
         publishedJustBeforeTheStop(100_000);
 
-        assertThat(stopsWithin(Duration.ofSeconds(9))).isFalse();
-        assertThat(stopsWithin(Duration.ofSeconds(9))).isTrue();
+        assertThat(stopsWithin(Duration.ofSeconds(21))).isFalse();
+        assertThat(stopsWithin(Duration.ofSeconds(4))).isTrue();
     }
 
     @Test

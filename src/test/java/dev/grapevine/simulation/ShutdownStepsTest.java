@@ -110,7 +110,7 @@ class ShutdownStepsTest {
 
         assertThat(summary())
                 .endsWith("handed over: nothing; interrupted: nothing; may be lost: 1 changes to maps and queues,"
-                        + " 1 unreachable members' share of the last messages");
+                        + " 1 slow or unreachable members' share of the last messages");
     }
 
     @Test

@@ -24,7 +24,7 @@ import java.time.Duration;
  *     of operations buffered until the operations they supersede arrive; default and upper limit 16,384
  * @param maxStores maximum number of non-empty stores; default 1,024
  * @param handOverTimeout how long a leaving or stopping member waits for others to replicate the data that only it
- *     holds; zero disables the wait; default 10 s
+ *     holds; at the stop, it restarts whenever an awaited peer answers; zero disables the wait; default 10 s
  * @param readyTimeout how long the initial sync may take after joining before the member reports ready anyway; default
  *     2 min
  * @param readyGracePeriod how long a starting node retries unreachable seeds before it concludes that it is the first

@@ -253,7 +253,7 @@ public final class NodeShutdown {
                             && node.log().leftBehind(result.left(), isStored);
                     summary.handedOver(result.transferred(), "changes to maps and queues");
                     summary.lost(isStored ? 0 : result.left(), "changes to maps and queues", isAlarming);
-                    summary.lost(result.unreached(), "unreachable members' share of the last messages");
+                    summary.lost(result.unreached(), "slow or unreachable members' share of the last messages");
                 })
                 .then();
     }
