@@ -244,7 +244,7 @@ public final class NodeCore {
             departure.announce();
             lifecycle.enter(Phase.HANDING_OVER);
             stores.stopWriting(now, out);
-            tailLoss.finish(linked);
+            tailLoss.finish(relays.reachable());
             topics.endPublishing(now, out);
             departure.begin(handOver.maxNanos(), now);
         } else if (input instanceof Input.Confirm wanted) {
@@ -549,9 +549,12 @@ public final class NodeCore {
         if (member != null) {
             health.linkDown(member, cause, now);
         }
-        stores.linkDown(peer, now, out);
+        boolean isRelayed = relays.reaches(peer); // a member that has left keeps its route
+        if (!isRelayed) {
+            stores.linkDown(peer, now, out);
+            calls.linkDown(peer);
+        }
         rumors.linkDown(peer);
-        calls.linkDown(peer);
         overlay.linkDown(peer, cause, now, out);
         notifyNeighbours(now);
         if (member == null || overlay.isPartial()) {
@@ -560,12 +563,20 @@ public final class NodeCore {
             links.linkDown(member);
         }
         swim.linkDown(peer, cause, now, fromSwim(now));
+        if (isRelayed) {
+            return;
+        }
         if (!swim.present().containsKey(peer)) {
-            topics.memberGone(peer, now, out);
-            calls.memberGone(peer);
-            tailLoss.closed(peer, member == null && swim.status(peer) == MemberStatus.DEAD, overlay.isPartial());
+            disconnected(peer, member == null && swim.status(peer) == MemberStatus.DEAD);
         }
         capabilities.remove(peer);
+    }
+
+    /** Ends the streams and calls of a removed member whose link or route has closed. */
+    private void disconnected(Origin peer, boolean wasDead) {
+        topics.memberGone(peer, latest, out);
+        calls.memberGone(peer);
+        tailLoss.closed(peer, wasDead, overlay.isPartial());
     }
 
     /** Passes neighbour changes to the topics. Deferred so that membership frames go first on a new link. */
@@ -576,7 +587,7 @@ public final class NodeCore {
                 if (overlay.isPartial()) {
                     swim.probeSoon(up.peer(), now); // the round-trip time decides what is sent over the link
                 }
-            } else if (next instanceof Effect.NeighbourDown down) {
+            } else if (next instanceof Effect.NeighbourDown down && !relays.isDeparting(down.peer())) {
                 topics.linkDown(down.peer(), now, out);
             }
         }
@@ -629,7 +640,7 @@ public final class NodeCore {
     private void memberChanged(Effect.MemberChanged changed, Time now) {
         Origin origin = changed.member().origin();
         topics.memberChanged(changed.member(), changed.status(), now, out);
-        boolean over = !changed.status().isPresent() && !linked.contains(origin);
+        boolean over = !changed.status().isPresent() && !linked.contains(origin) && !relays.isDeparting(origin);
         if (over) {
             relays.memberGone(origin, now, out);
             links.remove(origin);
@@ -718,6 +729,7 @@ public final class NodeCore {
 
         @Override
         public void opened(Member member) {
+            swim.routeOpened(member.origin(), latest, out);
             stores.greet(member.origin(), latest, out);
             stores.linkUp(member.origin(), latest, out);
             calls.linkUp(member, true);
@@ -727,6 +739,15 @@ public final class NodeCore {
         public void closed(Origin member) {
             stores.linkDown(member, latest, out);
             calls.linkDown(member);
+            if (!swim.present().containsKey(member) && swim.status(member) != MemberStatus.DEAD) {
+                links.remove(member);
+                disconnected(member, false);
+            }
+        }
+
+        @Override
+        public @Nullable Member departed(Origin member) {
+            return swim.departed(member);
         }
 
         @Override
@@ -745,12 +766,12 @@ public final class NodeCore {
 
         @Override
         public boolean isLinked() {
-            return linked.stream().anyMatch(this::stays);
+            return relays.reachable().stream().anyMatch(this::stays);
         }
 
         @Override
         public boolean isSeeking() {
-            return overlay.isSeeking();
+            return overlay.isSeeking(relays::reaches);
         }
 
         @Override
@@ -765,13 +786,13 @@ public final class NodeCore {
 
         @Override
         public int reconnect(long since) {
-            return overlay.reconnect(since, stores.isInInitialSync(), latest, out);
+            return overlay.reconnect(since, stores.isInInitialSync(), relays::reaches, latest, out);
         }
 
         @Override
         public int awaitReceipts(boolean areLate) {
             int outstanding = 0;
-            for (Origin peer : linked) {
+            for (Origin peer : relays.reachable()) {
                 if (stays(peer)
                         && capabilities.supports(peer, Capability.FLOW_CONTROL)
                         && receipts.await(peer, latest.nanos())) {
@@ -793,9 +814,9 @@ public final class NodeCore {
         public void announce() {
             writeCensus(stores.leave(), latest);
             joins.show(shown);
-            tailLoss.finish(linked);
+            tailLoss.finish(relays.reachable());
             overlay.leave(out);
-            swim.leave(latest, fromSwim(latest));
+            swim.leave(relays.reachable(), latest, fromSwim(latest));
         }
     }
 

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,9 @@ final class RelayRouter {
         void closed(Origin member);
 
         void received(Origin sender, Frame frame);
+
+        /** Returns the member if it has left. Like a link, its route lasts until it stops. */
+        @Nullable Member departed(Origin member);
     }
 
     /** The time to wait for the first link to a member before trying a relay. */
@@ -120,7 +124,7 @@ final class RelayRouter {
     void linkDown(Origin peer, Time now, Effects out) {
         zones.remove(peer);
         routes.forEach((member, route) -> {
-            if (peer.equals(route.via) || peer.equals(member)) {
+            if (peer.equals(route.via) || (peer.equals(member) && !isDeparting(member))) {
                 close(member, route, now, out);
             }
         });
@@ -187,11 +191,11 @@ final class RelayRouter {
      * @return the members that are currently reached through a relay
      */
     List<Member> tick(Map<Origin, Member> present, Time now, Effects out) {
-        if (routes.isEmpty() && linked.size() >= present.size() - 1) {
+        if (routes.isEmpty() && linked.size() >= present.size() - (present.containsKey(self) ? 1 : 0)) {
             return List.of();
         }
         List<Origin> gone = routes.keySet().stream()
-                .filter(member -> !present.containsKey(member))
+                .filter(member -> !present.containsKey(member) && !isDeparting(member))
                 .toList();
         gone.forEach(member -> memberGone(member, now, out));
         for (Member member : present.values()) {
@@ -205,6 +209,24 @@ final class RelayRouter {
         return present.values().stream()
                 .filter(member -> isOpen(member.origin()))
                 .toList();
+    }
+
+    /** Returns whether a route to the member is open, and carries all that a link would. */
+    boolean reaches(Origin member) {
+        Route route = routes.get(member);
+        return route != null && route.opened != null && route.carriesAll;
+    }
+
+    /** Returns the peers that are linked or {@linkplain #reaches reached}. */
+    Set<Origin> reachable() {
+        Set<Origin> peers = new TreeSet<>(linked);
+        routes.keySet().stream().filter(this::reaches).forEach(peers::add);
+        return peers;
+    }
+
+    /** Returns whether a member has left, and its route is still in use. */
+    boolean isDeparting(Origin member) {
+        return reaches(member) && listener.departed(member) != null;
     }
 
     private boolean isOpen(Origin member) {
@@ -264,18 +286,28 @@ final class RelayRouter {
     void receive(Origin from, Relayed relayed, Map<Origin, Member> present, Time now, Effects out) {
         Origin sender = relayed.sender();
         Member member = present.get(sender);
+        if (member == null && (reaches(sender) || isFailoverHeartbeat(relayed))) {
+            member = listener.departed(sender);
+        }
         if (from.equals(sender)) {
             forward(relayed, out);
             if (relayed.to().contains(self)) {
                 deliver(relayed, now, out);
             }
+        } else if (sender.equals(self) && isHeartbeat(relayed)) {
+            relayed.to().stream().filter(this::isDeparting).forEach(stopped -> {
+                memberGone(stopped, now, out);
+                out.add(new Effect.Close(stopped)); // its stalled link, if any
+            });
         } else if (member != null && !sender.equals(self) && !isDirect(sender)) {
             Route route = routes.computeIfAbsent(sender, unlinked -> new Route(now.nanos()));
             route.heardAt = now.nanos();
             if (route.opened == null) {
                 open(member, route, from, relayed.version(), now, out);
             }
-            if (route.carriesAll || relayed.frame() instanceof DisseminationFrame) {
+            if (route.carriesAll && !isHeartbeat(relayed)) {
+                listener.received(sender, relayed.frame());
+            } else if (relayed.frame() instanceof DisseminationFrame) {
                 deliver(relayed, now, out);
             }
         } else if (relayed.frame().equals(HEARTBEAT)) {
@@ -289,6 +321,15 @@ final class RelayRouter {
                     from,
                     "relayed frame from an unknown or directly linked sender: " + sender));
         }
+    }
+
+    /** Only its lane distinguishes a heartbeat from a final digest. */
+    private static boolean isHeartbeat(Relayed relayed) {
+        return relayed.lane() == Lane.CONTROL && relayed.frame().equals(HEARTBEAT);
+    }
+
+    private static boolean isFailoverHeartbeat(Relayed relayed) {
+        return isHeartbeat(relayed) && Capability.FAILOVER.isIn(relayed.version());
     }
 
     private void open(Member member, Route route, Origin via, int version, Time now, Effects out) {
@@ -328,6 +369,9 @@ final class RelayRouter {
             if ((isPush ? links.state(receiver) == LinkState.HEALTHY : linked.contains(receiver))
                     && !receiver.equals(relayed.sender())) {
                 out.add(new Effect.Send(receiver, relayed.lane(), last));
+            } else if (isFailoverHeartbeat(relayed) && listener.departed(receiver) != null) {
+                // The returned heartbeat shows that the receiver has stopped, as the closing of a link would.
+                out.add(new Effect.Send(relayed.sender(), Lane.CONTROL, relayed));
             }
         }
     }

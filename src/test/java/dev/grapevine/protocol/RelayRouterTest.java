@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class RelayRouterTest {
@@ -70,6 +71,11 @@ class RelayRouterTest {
         @Override
         public void received(Origin sender, Frame frame) {
             throw new AssertionError(frame);
+        }
+
+        @Override
+        public @Nullable Member departed(Origin member) {
+            return null;
         }
     }
 

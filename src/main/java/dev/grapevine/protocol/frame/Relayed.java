@@ -30,12 +30,14 @@ public record Relayed(Origin sender, List<Origin> to, Lane lane, Frame frame, in
         this(sender, to, lane, frame, 1);
     }
 
-    /** Returns whether a frame can be relayed. Membership and overlay frames concern the link that carries them. */
+    /** Returns whether a frame can be relayed. Except for a leave, membership and overlay frames concern the link that carries them. */
     public static boolean canCarry(Frame frame) {
         return frame instanceof DisseminationFrame
                 || frame instanceof CallSegment
                 || frame instanceof AntiEntropyFrame
-                || frame instanceof StoreList;
+                || frame instanceof StoreList
+                || frame instanceof MembershipFrame.Leave
+                || frame instanceof MembershipFrame.LeaveAck;
     }
 
     @Override

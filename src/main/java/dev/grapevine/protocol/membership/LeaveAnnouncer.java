@@ -1,28 +1,29 @@
 package dev.grapevine.protocol.membership;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.MemberRumor;
 import dev.grapevine.protocol.frame.MembershipFrame;
 import dev.grapevine.protocol.step.Effect;
+import java.util.Collection;
 import java.util.List;
 import java.util.TreeSet;
 
-/** Announces a graceful leave to every linked peer, and retransmits until all acknowledge or the timeout expires. */
+/** Announces a graceful leave to every linked or relayed peer, and retransmits until all acknowledge or the timeout expires. */
 final class LeaveAnnouncer {
 
     private final MembershipSettings settings;
-    private final GossipSender sender;
+
     private final MembershipFrame.Leave announcement;
     private final TreeSet<Origin> unconfirmed;
     private final long until;
     private long nextReminder;
     private boolean ended;
 
-    LeaveAnnouncer(MemberRumor.Left left, MembershipSettings settings, GossipSender sender, Step step) {
+    LeaveAnnouncer(MemberRumor.Left left, MembershipSettings settings, Collection<Origin> peers, Step step) {
         this.settings = settings;
-        this.sender = sender;
         this.announcement = new MembershipFrame.Leave(List.of(left));
-        this.unconfirmed = new TreeSet<>(sender.linked());
+        this.unconfirmed = new TreeSet<>(peers);
         this.until = step.now() + settings.leaveTimeout().toNanos();
         remind(step);
         endWhenConfirmed(step);
@@ -38,9 +39,9 @@ final class LeaveAnnouncer {
         endWhenConfirmed(step);
     }
 
-    /** Notifies a peer whose link opened after the leave began, without waiting for its acknowledgement. */
-    void linkUp(Origin peer, Step step) {
-        sender.send(peer, announcement, step);
+    /** Notifies a peer. One that is reached only after the leave began is not waited for. */
+    void announceTo(Origin peer, Step step) {
+        step.emit(new Effect.Send(peer, Lane.CONTROL, announcement));
     }
 
     /** Returns whether the leave was acknowledged or has timed out. */
@@ -63,7 +64,7 @@ final class LeaveAnnouncer {
     private void remind(Step step) {
         nextReminder = step.now() + settings.gossipInterval().toNanos();
         for (Origin peer : unconfirmed) {
-            sender.send(peer, announcement, step);
+            announceTo(peer, step);
         }
     }
 

@@ -15,6 +15,7 @@ import dev.grapevine.protocol.step.Pace;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -139,6 +140,11 @@ public final class SwimCore {
      * @param out receives the effects
      */
     public void leave(Time now, Effects out) {
+        leave(sender.linked(), now, out);
+    }
+
+    /** Like {@link #leave(Time, Effects)}, for peers that need not be linked. */
+    public void leave(Collection<Origin> peers, Time now, Effects out) {
         if (leaving != null) {
             return;
         }
@@ -148,7 +154,20 @@ public final class SwimCore {
         }
         Step step = Step.at(now, out);
         MemberRumor.Left left = self.leave(step);
-        leaving = new LeaveAnnouncer(left, settings, sender, step);
+        leaving = new LeaveAnnouncer(left, settings, peers, step);
+    }
+
+    /** Repeats the announcement of a leave, if any, to a peer that is now reached through a relay. */
+    public void routeOpened(Origin peer, Time now, Effects out) {
+        if (leaving != null) {
+            leaving.announceTo(peer, Step.at(now, out));
+        }
+    }
+
+    /** Returns the member if it has left, and may still be stopping. */
+    public @Nullable Member departed(Origin origin) {
+        MemberRecord record = table.peek(origin);
+        return record != null && record.status == MemberStatus.LEFT ? record.member : null;
     }
 
     /**
@@ -310,7 +329,7 @@ public final class SwimCore {
         }
         relays.linkUp(origin, step);
         if (leaving != null) {
-            leaving.linkUp(origin, step);
+            leaving.announceTo(origin, step);
         }
         sync.linkUp(origin, dialled, step);
         sender.flush(step);
@@ -428,7 +447,7 @@ public final class SwimCore {
     private void confirmLeave(Origin from, Step step) {
         MemberRecord record = table.peek(from);
         if (record != null && record.status == MemberStatus.LEFT) {
-            sender.send(from, new MembershipFrame.LeaveAck(sender.rumorsFor(from)), step);
+            step.emit(new Effect.Send(from, Lane.CONTROL, new MembershipFrame.LeaveAck(sender.rumorsFor(from))));
         } else {
             step.reject(RejectReason.INVALID_RUMOR, from, "leave frame without a Left rumor for its sender");
         }

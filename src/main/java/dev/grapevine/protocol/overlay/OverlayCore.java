@@ -15,6 +15,7 @@ import dev.grapevine.protocol.step.Time;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -307,7 +308,15 @@ public final class OverlayCore {
      * @return false once all have been tried
      */
     public boolean isSeeking() {
-        return dialling && (seedsAwaited || targets.any(this::isUntried));
+        return isSeeking(member -> false);
+    }
+
+    /** Like {@link #isSeeking()}, without the members that a relay reaches. */
+    public boolean isSeeking(Predicate<Origin> isRelayed) {
+        return dialling
+                && (seedsAwaited
+                        || targets.any(target ->
+                                isUntried(target) && (target.member == null || !isRelayed.test(target.member))));
     }
 
     private boolean isUntried(DialTarget target) {
@@ -367,17 +376,18 @@ public final class OverlayCore {
     /**
      * Dials the members of a full mesh that may be behind a partition, dead ones too, with a short backoff.
      *
-     * @param since when the attempt began; a member that has rejected a dial since then is given up
+     * @param since when the attempt began; a seed or dead member that has rejected a dial since then is given up
      * @param withSeeds whether the seeds count too, because this member may not know its cluster yet
+     * @param isRelayed tests whether a member is reached without a link
      * @return how many may still answer
      */
-    public int reconnect(long since, boolean withSeeds, Time now, Effects out) {
+    public int reconnect(long since, boolean withSeeds, Predicate<Origin> isRelayed, Time now, Effects out) {
         List<DialTarget> candidates = targets.select(target -> !view.isActive()
                 && (target.member != null
-                        ? !links.isLinked(target.member)
+                        ? !links.isLinked(target.member) && !isRelayed.test(target.member)
                         : lost.isAt(target.address) || (withSeeds && target.seed))
                 && !target.self
-                && (!target.rejected || target.failedAt - since < 0));
+                && (target.member != null || !target.rejected || target.failedAt - since < 0));
         for (DialTarget target : candidates) {
             long soon = target.failedAt + GRACE_RETRY_NANOS;
             target.notBefore = soon - target.notBefore < 0 ? soon : target.notBefore;

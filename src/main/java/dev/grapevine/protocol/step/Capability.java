@@ -28,7 +28,7 @@ public enum Capability {
     MOVING_REQUESTS(6),
     /** Answers queries for the history of its topics, and retains the messages of idle ones. */
     HISTORY(6),
-    /** Relays store frames and call segments, and accepts a route beside a stalled link. */
+    /** Relays store frames, call segments and leaves, and accepts a route beside a stalled link. */
     FAILOVER(7);
 
     /** The newest protocol version of this release. */
@@ -40,7 +40,7 @@ public enum Capability {
         this.since = since;
     }
 
-    boolean isIn(int version) {
+    public boolean isIn(int version) {
         return version >= since;
     }
 }
