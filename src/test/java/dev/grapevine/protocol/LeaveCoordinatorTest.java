@@ -150,6 +150,32 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
         assertThat(effects).containsExactly(new Effect.HandedOver(0, 0, 1));
     }
 
+    @Test
+    void aPeerThatAnswersIsWaitedForUntilTheDeadline() {
+        stores.linkUp(PEER, now, effect -> {});
+        write();
+        begin(Phase.LEAVING);
+        departure.confirmed();
+        answerFor(10);
+        assertThat(effects).last().isEqualTo(new Effect.LeaveConfirmed());
+
+        lifecycle.enter(Phase.HANDING_OVER);
+        departure.begin(Duration.ofSeconds(30).toNanos(), now);
+        look(true);
+        answerFor(29);
+        assertThat(effects).noneMatch(Effect.HandedOver.class::isInstance);
+        answerFor(1);
+        assertThat(effects).last().isEqualTo(new Effect.HandedOver(1, 0, 0));
+    }
+
+    private void answerFor(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            pass(1_000);
+            departure.heard(PEER, now);
+            look(true);
+        }
+    }
+
     private void write() {
         stores.write("flags", Bytes.utf8("k"), Bytes.utf8("v"), now, effect -> {});
     }
