@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.link;
 
+import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Relayed;
@@ -157,6 +158,8 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
             return chunk.topic();
         } else if (frame instanceof DisseminationFrame.Unavailable gone) {
             return gone.topic();
+        } else if (frame instanceof AntiEntropyFrame.Operations writes) {
+            return writes.store(); // so that a message does not overtake the small write that it announces
         }
         return frame instanceof DisseminationFrame.Resumed resumed ? resumed.topic() : null;
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.Frame;
 import java.util.ArrayList;
@@ -194,6 +195,22 @@ class OutboxTest {
         StepVerifier.create(outbox.map(OutboxTest::firsts))
                 .expectNext(List.of(11L, 12L, 1L))
                 .expectNext(List.of(2L, 3L))
+                .thenCancel()
+                .verify();
+    }
+
+    @Test
+    void aQuietMessageStaysBehindAnEarlierSmallWrite() {
+        Outbox outbox = outbox(64 << 10, 1 << 20, false);
+        Frame write = new Operations("orders", List.of());
+        var message = Outbox.SizedFrame.of(new Publications(ORIGIN, "quiet", 1, List.of(Bytes.wrap(new byte[100]))));
+        outbox.offer(frame(1, 48 << 10));
+        outbox.offer(frame(2, 48 << 10));
+        outbox.offer(Outbox.SizedFrame.of(write));
+        outbox.offer(message);
+        outbox.expedite(message);
+        StepVerifier.create(outbox)
+                .assertNext(batch -> assertThat(batch).startsWith(write, message.frame()))
                 .thenCancel()
                 .verify();
     }
