@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.TestScale;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.queue.JobOptions;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.WorkQueue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
@@ -76,6 +78,67 @@ class BadLinkWorkerTest {
             assertThat(overlaps).isEmpty();
             assertThat(done).hasValue(30);
         });
+    }
+
+    @Test
+    void aKeyedJobWaitsForTheOnlyOtherMemberWhileThatIsPresent() {
+        SimulatedCluster cluster = SimulatedCluster.builder().members(2).seed(1).start();
+        List<String> events = work(cluster, ofSeconds(5));
+        cluster.partition(Set.of(0), Set.of(1));
+        queue(cluster, 0).enqueue("k").subscribe();
+        queue(cluster, 1).enqueue("k").subscribe();
+        cluster.advance(ofSeconds(4));
+        cluster.heal();
+        cluster.advance(ofSeconds(30));
+
+        assertThat(events).containsExactly("start", "end", "start", "end");
+    }
+
+    @Test
+    void aKeyedJobWithAChosenIdWaitsForAMajority() {
+        SimulatedCluster cluster = start(3);
+        List<String> events = work(cluster, ofSeconds(5));
+        cluster.partition(Set.of(0, 2), Set.of(1));
+        queue(cluster, 1).enqueue("k", JobOptions.defaults().withId("a")).subscribe();
+        queue(cluster, 0).enqueue("k", JobOptions.defaults().withId("b")).subscribe();
+        cluster.advance(ofSeconds(4));
+        cluster.heal();
+        cluster.advance(ofSeconds(30));
+
+        assertThat(events).containsExactly("start", "end", "start", "end");
+    }
+
+    @Test
+    void theEarlierJobOfARemovedMemberWaitsForTheRunningOneAfterItsReturn() {
+        SimulatedCluster cluster = start(3);
+        List<String> events = work(cluster, ofSeconds(20));
+        cluster.partition(Set.of(0, 2), Set.of(1));
+        queue(cluster, 1).enqueue("k").subscribe();
+        cluster.advance(ofSeconds(1));
+        cluster.stall(1, ofSeconds(35));
+        cluster.advance(ofSeconds(30));
+        queue(cluster, 0).enqueue("k").subscribe();
+        cluster.advance(ofSeconds(1));
+        cluster.heal();
+        cluster.advance(ofSeconds(60));
+
+        assertThat(events).containsExactly("start", "end", "start", "end");
+    }
+
+    private static List<String> work(SimulatedCluster cluster, Duration length) {
+        List<String> events = new ArrayList<>();
+        for (int member = 0; member < cluster.size(); member++) {
+            queue(cluster, member)
+                    .work(job -> {
+                        events.add("start");
+                        return Mono.delay(length, cluster.scheduler())
+                                .doOnNext(end -> events.add("end"))
+                                .then();
+                    })
+                    .subscribe();
+        }
+        cluster.advance(ofSeconds(10));
+        return events;
     }
 
     @Test

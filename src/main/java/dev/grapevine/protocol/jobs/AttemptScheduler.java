@@ -206,7 +206,7 @@ final class AttemptScheduler implements JobIndex.Listener {
             List<JobEntry> batch = held;
             held = new ArrayList<>();
             agreements++;
-            out.afterAgreement(() -> agreed(batch));
+            out.afterAgreement(() -> agreed(batch, false));
         }
         if (!heldForOrder.isEmpty()) {
             List<JobEntry> batch = heldForOrder;
@@ -214,18 +214,20 @@ final class AttemptScheduler implements JobIndex.Listener {
             agreements++;
             out.afterQuorum(isPartial -> {
                 needsMarks = isPartial;
-                agreed(batch);
+                agreed(batch, true);
             });
         }
     }
 
     @SuppressWarnings("ReferenceEquality") // a later change of the job has its own agreement
-    private void agreed(List<JobEntry> batch) {
+    private void agreed(List<JobEntry> batch, boolean isOnOrder) {
         agreements--;
         for (JobEntry entry : batch) {
-            if (entry.hold == batch) {
+            if (entry.hold == batch && entry.isOrdered() && !isOnOrder) { // that agreement may have timed out
+                entry.hold = heldForOrder;
+                heldForOrder.add(entry);
+            } else if (entry.hold == batch) {
                 entry.hold = null;
-
                 unblocked(entry);
             }
         }

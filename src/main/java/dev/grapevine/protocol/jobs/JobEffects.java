@@ -19,7 +19,10 @@ public interface JobEffects {
      */
     void afterAgreement(Runnable action);
 
-    /** Like {@link #afterAgreement}, without the members behind bad links if the rest is a majority. Passes whether any was left out. */
+    /**
+     * Like {@link #afterAgreement}, but waits for up to a minute, and without the members behind bad links if the rest is
+     * a majority. Passes whether any member was left out, or has been removed and may return.
+     */
     void afterQuorum(Consumer<Boolean> action);
 
     /** Submits an attempt under a new id, which it returns. Answered by {@link JobCore#attemptEnded}. */

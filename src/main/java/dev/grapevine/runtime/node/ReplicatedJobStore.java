@@ -108,8 +108,7 @@ final class ReplicatedJobStore implements JobStore {
         if (node.views().badLinks().isEmpty() || node.status().isLeaving()) {
             return agreed().thenReturn(false);
         }
-        // A member that lacks a majority waits, because the others do not. Of two members, neither has one.
-        Duration timeout = node.views().members().members().size() > 2 ? COPY_TIMEOUT : AGREEMENT_TIMEOUT;
+
         AtomicBoolean isPartial = new AtomicBoolean();
         long start = now();
         IntUnaryOperator quorum = all -> {
@@ -122,9 +121,12 @@ final class ReplicatedJobStore implements JobStore {
         };
         // On a bad link, the query for the peers' writes could overtake this member's own.
         Mono<Void> written =
-                slowMembers() == 0 ? Mono.empty() : await(What.WRITTEN, quorum, timeout, AGREEMENT_TIMEOUT);
-        return written.then(await(What.CONVERGED, quorum, timeout, AGREEMENT_TIMEOUT))
-                .then(Mono.fromSupplier(isPartial::get));
+                slowMembers() == 0 ? Mono.empty() : await(What.WRITTEN, quorum, COPY_TIMEOUT, AGREEMENT_TIMEOUT);
+        return written.then(await(What.CONVERGED, quorum, COPY_TIMEOUT, AGREEMENT_TIMEOUT))
+                .onErrorComplete()
+                // A member that was removed may be alive, and return with earlier jobs.
+                .then(Mono.fromSupplier(
+                        () -> isPartial.get() || node.views().quorum().absence().voters() > 0));
     }
 
     private int slowMembers() {

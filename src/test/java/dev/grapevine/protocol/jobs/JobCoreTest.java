@@ -77,6 +77,7 @@ class JobCoreTest {
         turn(Duration.ofMillis(1));
         assertThat(submitted).isEmpty();
         agree();
+        agree(); // on the order of its key
 
         assertThat(submitted).singleElement().satisfies(attempt -> {
             assertThat(attempt.payload()).isEqualTo(Bytes.utf8("hi"));
@@ -94,6 +95,7 @@ class JobCoreTest {
 
         put(STATE_KEY, JobFormat.encode(new JobState(JobState.Phase.QUEUED, rival, 4, 5, 0, 0, 0, 0, "")));
         turn(Duration.ZERO);
+        agree();
         agree();
 
         assertThat(submitted).isEmpty();
