@@ -61,7 +61,8 @@ public sealed interface AntiEntropyFrame extends Frame {
      * A delta: either new operations as they occur, or exactly those that the receiver is missing.
      *
      * @param store the store name
-     * @param operations at most {@value #MAX_ENTRIES} operations, in ascending order per origin
+     * @param operations at most {@value #MAX_ENTRIES} operations, in ascending order per origin; from version 7, none
+     *     to mark the end of an answer
      */
     record Operations(String store, List<Operation> operations) implements AntiEntropyFrame {
         @Override

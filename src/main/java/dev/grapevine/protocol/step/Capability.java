@@ -28,7 +28,7 @@ public enum Capability {
     MOVING_REQUESTS(6),
     /** Answers queries for the history of its topics, and retains the messages of idle ones. */
     HISTORY(6),
-    /** Relays store frames, call segments and leaves, and accepts a route beside a stalled link. */
+    /** Relays stores, calls and leaves, accepts a route beside a stalled link, and marks the end of a repair. */
     FAILOVER(7);
 
     /** The newest protocol version of this release. */

@@ -121,7 +121,7 @@ public final class AntiEntropyCore {
         this.localWriter = new LocalWriter(self, settings, stores, links);
         this.earlyRemovals = new EarlyRemovals(stores, localWriter);
         this.horizons = new HorizonPublisher(lifecycle, stores, tombstones, localWriter, clock, now);
-        this.frames = new StoreFrameHandler(inventories, stores, readiness, confirmations, clocks, links);
+        this.frames = new StoreFrameHandler(inventories, stores, readiness, confirmations, clocks, capabilities, links);
     }
 
     /**
@@ -289,6 +289,7 @@ public final class AntiEntropyCore {
         readiness.linkDown(peer, now);
         confirmations.linkDown(peer);
         inventories.linkDown(peer);
+        stores.backlogs().linkDown(peer);
         recovery.linkDown(peer);
         for (Store store : stores.all()) {
             store.transfers().end(peer);
@@ -402,7 +403,7 @@ public final class AntiEntropyCore {
         recovery.evaluate();
         long idle = 2 * settings.transferTimeout().toNanos();
         for (Store store : stores.all()) {
-            store.transfers().expire(now, idle);
+            store.transfers().expire(now, idle, stores.backlogs());
             store.sync().tick(links, random, now, out);
             localWriter.sweep(store, now, out);
         }

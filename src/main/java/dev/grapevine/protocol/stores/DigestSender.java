@@ -5,6 +5,7 @@ import dev.grapevine.crdt.DotMap;
 import dev.grapevine.crdt.DotRange;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StateChunk;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StateOffer;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
@@ -29,6 +30,9 @@ final class DigestSender {
     /** Maximum number of chunks of operations per answer. */
     static final int ANSWER_CHUNKS = 16;
 
+    /** The same on a slow or untried link, where the repairs of other stores and topics queue behind the answer. */
+    private static final int SHORT_ANSWER_CHUNKS = 4;
+
     /** Contexts with more origins are first compared by their hash. */
     private static final int SHORT_CONTEXT = 32;
 
@@ -40,6 +44,7 @@ final class DigestSender {
     private final PeerCapabilities capabilities;
 
     private final LegacyContextAdapter legacy = new LegacyContextAdapter();
+    private @Nullable Origin lastAnswered;
 
     DigestSender(String name, int chunkBytes, DotMap map, OperationLog log, PeerCapabilities capabilities) {
         this.name = name;
@@ -101,16 +106,22 @@ final class DigestSender {
      * Sends the operations that a peer lacks. Offers the state instead if they are not in the log, or if they are
      * unknown because their origins are pruned here.
      */
-    void answer(Origin to, List<DotRange> surplus, boolean forgotten, Effects out) {
+    void answer(Origin to, List<DotRange> surplus, boolean forgotten, boolean isSlow, Effects out) {
         if (forgotten || (!surplus.isEmpty() && !log.holds(surplus))) {
             out.add(new Effect.Send(to, Lane.BULK, new StateOffer(name)));
             return;
         }
-        List<Operation> operations = log.take(surplus, (long) ANSWER_CHUNKS * chunkBytes);
+        boolean marksEnd = capabilities.supports(to, Capability.FAILOVER);
+        int chunks = isSlow || (marksEnd && !to.equals(lastAnswered)) ? SHORT_ANSWER_CHUNKS : ANSWER_CHUNKS;
+        List<Operation> operations = log.take(surplus, (long) chunks * chunkBytes);
         OperationChunker.of(name, operations, chunkBytes)
                 .forEach(chunk -> out.add(new Effect.Send(to, Lane.BULK, chunk)));
         if (!operations.isEmpty()) {
+            lastAnswered = to;
             out.add(new Effect.Noted(ProtocolEvent.SYNC_OPERATIONS_SENT, operations.size()));
+            if (marksEnd) {
+                out.add(new Effect.Send(to, Lane.BULK, new Operations(name, List.of())));
+            }
         }
         send(to, Lane.BULK, out);
     }

@@ -149,6 +149,10 @@ final class IncomingTransfer {
         return new StateRequest(store, session, cursor, chunks);
     }
 
+    long progressAt() {
+        return progressAt;
+    }
+
     boolean isStale(Time now, long nanos) {
         return now.nanos() - progressAt >= nanos;
     }

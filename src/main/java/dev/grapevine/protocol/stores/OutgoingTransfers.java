@@ -179,7 +179,10 @@ final class OutgoingTransfers {
         sessions.remove(peer);
     }
 
-    void expire(Time now, long nanos) {
-        sessions.values().removeIf(session -> now.nanos() - session.usedAt >= nanos);
+    /** The chunks for a slow peer may still be queued, so its session lasts for as long as it would wait for them. */
+    void expire(Time now, long nanos, BacklogDetector backlogs) {
+        sessions.entrySet()
+                .removeIf(session -> now.nanos() - session.getValue().usedAt
+                        >= nanos + (backlogs.isSlow(session.getKey()) ? BacklogDetector.MAX_WAIT_NANOS : 0));
     }
 }

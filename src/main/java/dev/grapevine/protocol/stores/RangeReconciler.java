@@ -164,6 +164,10 @@ final class RangeReconciler {
                 : inFlight.values().stream().map(PendingQuery::query).toList();
     }
 
+    long progressAt() {
+        return progressAt;
+    }
+
     boolean isStale(Time now, long nanos) {
         return now.nanos() - progressAt >= nanos;
     }

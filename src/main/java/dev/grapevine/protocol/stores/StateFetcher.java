@@ -38,6 +38,7 @@ final class StateFetcher {
     private final StoreReplica replica;
     private final RandomGenerator random;
     private final TransferWindow window;
+    private final BacklogDetector backlogs;
     private final long timeout;
     private @Nullable IncomingTransfer transfer;
     private @Nullable RangeReconciler comparison;
@@ -53,6 +54,9 @@ final class StateFetcher {
     /** The transfer's share of the window. A retry keeps it, because the sender detects a loss by an identical request. */
     private int share;
 
+    /** A wait behind a backlog must leave time to request a lost chunk again. */
+    private @Nullable Long retryUntil;
+
     private long stagedBytes;
 
     /** The entries of the latest full state transfer so far. They are readable only after its merge. */
@@ -63,10 +67,12 @@ final class StateFetcher {
             AntiEntropySettings settings,
             StoreReplica replica,
             TransferWindow window,
+            BacklogDetector backlogs,
             RandomGenerator random) {
         this.name = name;
         this.replica = replica;
         this.window = window;
+        this.backlogs = backlogs;
         this.random = random;
         this.timeout = settings.transferTimeout().toNanos();
     }
@@ -152,8 +158,14 @@ final class StateFetcher {
 
     /** Handles timeouts; returns whether a transfer was abandoned, so that another peer must be found. */
     boolean tick(Time now, Effects out) {
+        if ((transfer != null && backlogs.isBacklogged(transfer.peer(), transfer.progressAt(), now))
+                || (comparison != null && backlogs.isBacklogged(comparison.peer(), comparison.progressAt(), now))) {
+            retryUntil = now.nanos() + timeout / 2;
+            return false;
+        }
+        boolean mayGiveUp = retryUntil == null || now.nanos() - retryUntil >= 0;
         RangeReconciler compared = comparison;
-        if (compared != null && compared.isStale(now, timeout)) {
+        if (compared != null && mayGiveUp && compared.isStale(now, timeout)) {
             giveUp(compared, now, out);
         } else if (compared != null) {
             send(compared.peer(), compared.askAgain(name, now, timeout / ATTEMPTS), out);
@@ -162,7 +174,7 @@ final class StateFetcher {
         if (current == null) {
             return false;
         }
-        if (current.isStale(now, timeout)) {
+        if (mayGiveUp && current.isStale(now, timeout)) {
             end();
             return true;
         }
@@ -188,6 +200,7 @@ final class StateFetcher {
             unexpected(from, chunk.session(), out);
             return;
         }
+        backlogs.received(from, now);
         chunk.entries().forEach(entry -> replica.observe(entry.stamp(), now));
         if (current.isNew() && !replica.hasCapacityFor(chunk.context())) {
             refuse(from, out);
@@ -234,6 +247,7 @@ final class StateFetcher {
             unexpected(from, answer.session(), out);
             return;
         }
+        backlogs.received(from, now);
         if (answer instanceof StateOutline outline && !replica.hasCapacityFor(outline.context())) {
             refuse(from, out);
             return;

@@ -20,8 +20,10 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreSummary;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.Operation;
+import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.StoreRegistry.Store;
@@ -42,6 +44,7 @@ final class StoreFrameHandler {
     private final InitialSyncTracker readiness;
     private final ConfirmationCoordinator confirmations;
     private final ClockSkewDetector clocks;
+    private final PeerCapabilities capabilities;
 
     /** The linked peers, sorted. */
     private final List<Origin> links;
@@ -52,8 +55,10 @@ final class StoreFrameHandler {
             InitialSyncTracker readiness,
             ConfirmationCoordinator confirmations,
             ClockSkewDetector clocks,
+            PeerCapabilities capabilities,
             List<Origin> links) {
         this.clocks = clocks;
+        this.capabilities = capabilities;
         this.confirmations = confirmations;
         this.inventories = inventories;
         this.stores = stores;
@@ -103,6 +108,13 @@ final class StoreFrameHandler {
     }
 
     private void operations(Origin from, Operations frame, Time now, Effects out) {
+        Store known = stores.get(frame.store());
+        if (known != null) {
+            known.sync().received(from, frame, now);
+        }
+        if (frame.operations().isEmpty() && capabilities.supports(from, Capability.FAILOVER)) {
+            return;
+        }
         String problem = FrameValidator.problem(frame);
         if (problem != null) {
             reject(RejectReason.INVALID_RANGE, from, frame, problem, out);

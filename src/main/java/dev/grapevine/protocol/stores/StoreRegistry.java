@@ -71,6 +71,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     private Predicate<Origin> isSlow = peer -> false;
     private final Journal journal = new Journal();
     private final TransferWindow window = new TransferWindow();
+    private final BacklogDetector backlogs;
     private final TreeMap<String, Store> byName = new TreeMap<>();
 
     /** The origin that this member writes as in stores opened from now on. */
@@ -101,6 +102,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         this.writer = self;
         this.writers = writers;
         this.settings = settings;
+        this.backlogs = new BacklogDetector(settings, peer -> isSlow.test(peer));
         this.logs = new LogBudget(settings.logBytes());
         this.tombstones = tombstones;
         this.limits = limits;
@@ -138,15 +140,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
                     journal,
                     tombstones.horizons());
             StoreSync sync = new StoreSync(
-                    name,
-                    settings,
-                    replica,
-                    new OriginPruner(limits),
-                    window,
-                    random,
-                    now,
-                    capabilities,
-                    peer -> isSlow.test(peer));
+                    name, settings, replica, new OriginPruner(limits), window, random, now, capabilities, backlogs);
             long since = before == null ? now.nanos() : before.since();
             store = new Store(replica, sync, new OutgoingTransfers(settings.chunkBytes()), since);
             byName.put(name, store);
@@ -391,6 +385,10 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
 
     void setSlowCheck(Predicate<Origin> check) {
         isSlow = check;
+    }
+
+    BacklogDetector backlogs() {
+        return backlogs;
     }
 
     private static void sendTombstone(Origin peer, String name, CausalContext applied, Effects out) {

@@ -5,11 +5,13 @@ import dev.grapevine.crdt.DotRange;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.RangeFrame;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StateChunk;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreSummary;
 import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.PeerCapabilities;
@@ -45,8 +47,16 @@ final class StoreSync {
     private final long settleNanos;
 
     private @Nullable Origin asked;
-    private long askedUntil;
+    private long askedAt;
     private long appliedWhenAsked;
+
+    /** Whether the peer has yet to mark the end of its answer. Until then, its digests have overtaken that answer. */
+    private boolean awaitsEnd;
+
+    /** The context in the request. An answer that repeats some of it belongs to an earlier request. */
+    private CausalContext askedWith = CausalContext.EMPTY;
+
+    private boolean isAnswerOutdated;
 
     /** Whether the request was triggered by buffered operations that wait for a lost one, rather than by a digest. */
     private boolean askedForLost;
@@ -59,7 +69,7 @@ final class StoreSync {
 
     private final DigestSender digests;
     private final PeerCapabilities capabilities;
-    private final Predicate<Origin> isSlow;
+    private final BacklogDetector backlogs;
     private final OriginPruner pruner;
     private final LogTrimmer trimmer;
 
@@ -79,8 +89,8 @@ final class StoreSync {
             RandomGenerator random,
             Time now,
             PeerCapabilities capabilities,
-            Predicate<Origin> isSlow) {
-        this.isSlow = isSlow;
+            BacklogDetector backlogs) {
+        this.backlogs = backlogs;
         this.settings = settings;
         this.capabilities = capabilities;
         this.replica = replica;
@@ -90,10 +100,25 @@ final class StoreSync {
         this.trimmer = new LogTrimmer(
                 replica.log(), replica.map().context(), settings.syncInterval().toNanos(), now);
         this.rounds = new SyncSchedule(settings, random, now);
-        this.fetch = new StateFetcher(name, settings, replica, window, random);
+        this.fetch = new StateFetcher(name, settings, replica, window, backlogs, random);
         this.settleNanos = settings.syncInterval().toNanos() / 10;
         this.changedAt = now.nanos() - settleNanos;
         this.digestRequestedAt = now.nanos() - settings.syncInterval().toNanos();
+    }
+
+    /** Records that operations have arrived. An empty frame ends an answer, whose other frames are mostly full. */
+    void received(Origin from, Operations frame, Time now) {
+        List<Operation> operations = frame.operations();
+        if (!operations.isEmpty() && frame.size() < settings.chunkBytes() / 2) {
+            return;
+        }
+        backlogs.received(from, now);
+        if (from.equals(asked) && operations.isEmpty()) {
+            awaitsEnd &= isAnswerOutdated;
+            isAnswerOutdated = false;
+        } else if (from.equals(asked)) {
+            isAnswerOutdated |= DotSet.of(askedWith).contains(operations.get(0).dot());
+        }
     }
 
     /** Records a local or remote write. */
@@ -141,7 +166,7 @@ final class StoreSync {
      * is requested immediately, because every later write of its key is blocked too.
      */
     void waits(Origin from, Time now, Effects out) {
-        if (mayAsk(from) && !fetch.isActive()) {
+        if (mayAsk(from, now) && !fetch.isActive()) {
             ask(from, now, out);
             askedForLost = true;
         }
@@ -180,7 +205,10 @@ final class StoreSync {
     }
 
     void tick(List<Origin> links, RandomGenerator random, Time now, Effects out) {
-        if (asked != null && now.nanos() - askedUntil >= 0 && !fetch.isActive()) {
+        if (asked != null
+                && now.nanos() - askedAt >= settings.syncInterval().toNanos()
+                && !(awaitsEnd && backlogs.isBacklogged(asked, askedAt, now))
+                && !asked.equals(fetch.source())) {
             asked = null;
         }
         if (fetch.tick(now, out)) {
@@ -295,8 +323,7 @@ final class StoreSync {
         trimmer.reported(from, there);
         if (!peers.heard(from, digest.context(), there, now)) {
             out.note(ProtocolEvent.STALE_DIGEST);
-        }
-        if (from.equals(asked) && (!lacking || (askedForLost && replica.waiting() == 0))) {
+        } else if (from.equals(asked) && (!lacking || (askedForLost && replica.waiting() == 0))) {
             asked = null;
         }
         boolean equal = !lacking && surplus.isEmpty() && past == DotSet.Past.SHARED;
@@ -304,7 +331,7 @@ final class StoreSync {
             compare(from, digest.sum(), now, out);
         }
         if (digest.request()) {
-            digests.answer(from, surplus, past == DotSet.Past.AHEAD, out);
+            digests.answer(from, surplus, past == DotSet.Past.AHEAD, backlogs.isSlow(from), out);
         } else if (equal) {
             out.note(ProtocolEvent.SYNC_EQUAL);
             return;
@@ -356,18 +383,14 @@ final class StoreSync {
      * Handles a peer that has operations missing here. A running request is left alone, or they would be sent twice.
      */
     void lacks(Origin peer, DotSet there, Time now, Effects out) {
-        if (mayAsk(peer)) {
+        if (mayAsk(peer, now)) {
             askOrWait(peer, there, now, out);
         }
     }
 
     /** One peer is asked at a time, but a slow one gives way. */
-    private boolean mayAsk(Origin peer) {
-        return asked == null || givesWay(asked, peer);
-    }
-
-    private boolean givesWay(@Nullable Origin current, Origin peer) {
-        return current != null && isSlow.test(current) && !isSlow.test(peer);
+    private boolean mayAsk(Origin peer, Time now) {
+        return asked == null || backlogs.givesWay(asked, peer, now);
     }
 
     /**
@@ -377,26 +400,30 @@ final class StoreSync {
     private void askOrWait(Origin peer, DotSet there, Time now, Effects out) {
         if (peer.equals(asked)
                 || now.nanos() - changedAt >= settleNanos
-                || (!isSlow.test(peer)
+                || (!backlogs.isSlow(peer)
                         && there.minus(replica.map().context()).stream()
-                                .anyMatch(range -> isSlow.test(range.origin())))) {
+                                .anyMatch(range -> backlogs.isSlow(range.origin())))) {
             ask(peer, now, out);
-        } else if (deferred == null || givesWay(deferred.peer, peer)) {
+        } else if (deferred == null || backlogs.givesWay(deferred.peer, peer, now)) {
             deferred = new DeferredRequest(peer, there, now.nanos() + settleNanos);
         }
     }
 
     /**
-     * Requests the missing operations, unless a request to another peer is in progress, or one to this peer has made no
-     * progress yet.
+     * Requests the missing operations, unless a request to another peer is in progress, or one to this peer is
+     * unanswered or has made no progress.
      */
     private void ask(Origin peer, Time now, Effects out) {
-        boolean madeProgress = peer.equals(asked) && replica.applied() != appliedWhenAsked;
-        if ((fetch.isActive() && !givesWay(fetch.source(), peer)) || (!mayAsk(peer) && !madeProgress)) {
+        boolean madeProgress = peer.equals(asked) && !awaitsEnd && replica.applied() != appliedWhenAsked;
+        if ((fetch.isActive() && !backlogs.givesWay(fetch.source(), peer, now))
+                || (!mayAsk(peer, now) && !madeProgress)) {
             return;
         }
         asked = peer;
-        askedUntil = now.nanos() + settings.syncInterval().toNanos();
+        askedWith = replica.map().context().toContext();
+        isAnswerOutdated = false;
+        askedAt = now.nanos();
+        awaitsEnd = capabilities.supports(peer, Capability.FAILOVER);
         askedForLost = false;
         appliedWhenAsked = replica.applied();
         digests.ask(peer, Lane.BULK, out);
@@ -409,6 +436,7 @@ final class StoreSync {
 
     /** Handles a peer's offer of a state transfer in response to a request. */
     void offer(Origin from, Time now, Effects out) {
+        awaitsEnd &= !from.equals(asked);
         if (from.equals(asked) && !fetch.isActive()) {
             fetch.begin(from, capabilities.supports(from, Capability.COMPACT_SYNC), now, out);
         }
