@@ -366,7 +366,8 @@ final class RelayRouter {
         // them.
         boolean isPush = relayed.lane() == Lane.DATA && relayed.frame() instanceof DisseminationFrame.Pushed;
         for (Origin receiver : relayed.to()) {
-            if ((isPush ? links.state(receiver) == LinkState.HEALTHY : linked.contains(receiver))
+            if (linked.contains(receiver)
+                    && !(isPush && links.isDoubtful(receiver))
                     && !receiver.equals(relayed.sender())) {
                 out.add(new Effect.Send(receiver, relayed.lane(), last));
             } else if (isFailoverHeartbeat(relayed) && listener.departed(receiver) != null) {

@@ -91,7 +91,9 @@ final class LagDetector {
         stuck = load.isFull() && latest != null && load.dips() == latest.dips() ? stuck + interval : 0;
         latest = load;
         if (isSkipped) {
-            checkRecovery(wasPaused && !isHolding && taken > THIN_BYTES * (interval / 1e9), isBroken, now);
+            // A lossy link also takes a whole window at times, but then neither acknowledges it nor takes more.
+            boolean isFlowing = load.busyNanos() - previous.busyNanos() < interval || sent >= THIN_BYTES / 2;
+            checkRecovery(wasPaused && !isHolding && isFlowing && taken > THIN_BYTES * (interval / 1e9), isBroken, now);
         } else if (stuck >= GRACE_NANOS || (isHolding && isBroken)) {
             skip(true, now);
         }
