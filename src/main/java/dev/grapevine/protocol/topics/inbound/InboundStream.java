@@ -300,8 +300,10 @@ public final class InboundStream extends KnownStream {
 
     /** Delivers what a completed large message unblocks. */
     void arrived(long now, Effects out) {
-        progress.drain(now, out);
-        evicted(evictedTo, now, out);
+        if (isOpen()) {
+            progress.drain(now, out);
+            evicted(evictedTo, now, out);
+        }
     }
 
     /** Gives up what the publisher has evicted, but only after the running transfers, which it may still serve. */

@@ -111,6 +111,17 @@ class LargeMessagesTest {
     }
 
     @Test
+    void aMessageThatIsCompleteBeforeTheStartIsKnownWaitsWithoutAGap() {
+        node.linkUp(ANN);
+        announce(ANN, ANN, 5, LARGE);
+        for (int i = 0; i < 3; i++) {
+            assertThat(node.receive(ANN, chunk(ANN, 5, LARGE, i))).noneMatch(Effect.Gap.class::isInstance);
+        }
+
+        assertThat(node.receive(ANN, Fixture.digest(ANN, NEWS, 5, 5, 5))).contains(deliverLarge(ANN, 5, LARGE));
+    }
+
+    @Test
     void whoeverAsksIsSentChunksAndThePullOfARangeIsAnsweredWithTheAnnouncement() {
         node.linkUp(ANN);
         node.publish(NEWS, List.of(Bytes.utf8("m1"), LARGE, Bytes.utf8("m3")));
