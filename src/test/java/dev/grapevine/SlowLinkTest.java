@@ -184,7 +184,7 @@ class SlowLinkTest {
         SimulatedCluster cluster = start(2, member -> member == 1);
         cluster.faults().thinLink(1, MBIT);
         burst(cluster, 30, 1_000_000).subscribe();
-        cluster.advance(ofSeconds(300));
+        cluster.advance(Duration.ofMinutes(5));
         assertThat(received[1]).isEqualTo(30);
     }
 
