@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Flux;
 
 /** Member 0 publishes and member 1 subscribes, while one of them is declared dead for its silence. */
 @Tag("ci")
@@ -247,6 +248,56 @@ class SilentMemberTest {
         if (how.startsWith("restarted")) {
             s.cluster.restart(node);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false", "false, false", "false, true"})
+    void topicsThatBecomeIdleDuringAnOutageAreDeliveredOnce(boolean rejects, boolean wereUsed) {
+        FlowScenario s = scenario(3);
+        List<String> received = new ArrayList<>();
+        s.cluster
+                .node(1)
+                .matching("*", Codecs.bytes())
+                .messages()
+                .subscribe(message -> received.add(message.topic() + "#" + message.sequence()));
+        Runnable round = () -> {
+            s.time(Flux.range(0, 2_000)
+                    .concatMap(i -> s.topic(0, "user" + i).publish(SMALL))
+                    .then());
+            s.pass(20);
+        };
+        if (wereUsed) {
+            round.run();
+        }
+        Partition cut = rejects ? s.cluster.faults().reject(Set.of(1), Set.of(0, 2)) : isolate(s, 1);
+        round.run();
+        round.run();
+        heal(s, cut);
+        s.pass(30);
+        assertThat(received).hasSize(wereUsed ? 6_000 : 4_000);
+
+        round.run();
+        assertThat(received).hasSize(wereUsed ? 8_000 : 6_000).hasSameSizeAs(Set.copyOf(received));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aNewPublisherWaitsForTheCreditOfAPausedOrRelayedSubscriber(boolean isPaused) {
+        FlowScenario s = scenario(3);
+        Reader reader = s.read(s.topic(1).with(PACED), 0);
+        s.cluster.stop(0);
+        s.pass(3);
+        if (isPaused) {
+            s.cluster.stall(1, Duration.ofSeconds(6));
+        } else {
+            s.cluster.faults().reject(Set.of(0), Set.of(1));
+        }
+        s.cluster.replace(0);
+        s.cluster.await(s.cluster.node(0).ready(), Duration.ofMinutes(1));
+
+        s.time(s.topic(0).publishAll(burst(2_000, ROW)));
+
+        reader.assertReceives(2_000);
     }
 
     private static Partition isolate(FlowScenario s, int node) {

@@ -147,6 +147,7 @@ public final class DisseminationCore implements PublishCapacity {
         this.issuer = new CreditIssuer(self, topology, capabilities, this::lastReceived, inbound::isBehind);
         this.ledger = new CreditLedger(settings.maxStreams(), local::last, neighbours::contains);
         this.joinGuard = new JoinGuard(settings.retainedBytes());
+        joinGuard.resolve(self);
     }
 
     /**
@@ -261,7 +262,11 @@ public final class DisseminationCore implements PublishCapacity {
 
     /** Ends a step; {@code seeking} returns whether a seed or member has yet to be tried. */
     public void settle(BooleanSupplier seeking, Time now, Effects out) {
-        joinGuard.update(() -> neighbours.isJoining(now.nanos()) && seeking.getAsBoolean(), now.nanos(), out);
+        joinGuard.update(
+                () -> neighbours.isJoining(now.nanos()) && seeking.getAsBoolean(),
+                !topology.isPartial(),
+                now.nanos(),
+                out);
         local.interest().settle(now.nanos(), out);
     }
 
@@ -376,7 +381,7 @@ public final class DisseminationCore implements PublishCapacity {
         order.linkUp();
         silent.linkUp(peer, now.nanos());
         replays.linkUp(peer, now.nanos());
-        if (neighbours.isJoining(now.nanos())) {
+        if (joinGuard.resolve(peer) || neighbours.isJoining(now.nanos())) {
             joinGuard.linkUp(now.nanos());
         }
         issuer.linkUp(peer, now.nanos(), out);
@@ -455,6 +460,12 @@ public final class DisseminationCore implements PublishCapacity {
 
     /** Records a member's new status. To be called before {@link #memberPresent} or {@link #memberGone}. */
     public void memberChanged(Member member, MemberStatus status, Time now, Effects out) {
+        if (status == MemberStatus.DEAD && !topology.isPartial()) {
+            local.memberDied(member.origin(), now.nanos());
+        }
+        if (status.isPresent() && !topology.isPartial() && neighbours.isJoining(now.nanos())) {
+            joinGuard.expect(member.origin());
+        }
         silent.changed(member, status, now.nanos()).forEach(replaced -> terminated(replaced, now, out));
     }
 
@@ -493,6 +504,7 @@ public final class DisseminationCore implements PublishCapacity {
 
     private void terminated(Origin member, Time now, Effects out) {
         ledger.memberGone(member, out);
+        joinGuard.resolve(member);
         endStreams(member, stream -> true, now, out);
     }
 

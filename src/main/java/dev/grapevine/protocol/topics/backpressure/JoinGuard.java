@@ -1,12 +1,15 @@
 package dev.grapevine.protocol.topics.backpressure;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
@@ -25,10 +28,15 @@ public final class JoinGuard {
 
     private final long maxBytes;
     private final Set<String> held = new LinkedHashSet<>();
+
+    /** Whether each of the first members has linked or terminated. Until then, its credit is unknown. */
+    private final Map<Origin, Boolean> resolved = new HashMap<>();
+
     private long bytes;
     private boolean joined;
     private boolean ended;
     private boolean waiting;
+    private boolean limiting;
     private long deadline;
     private long quietAt;
 
@@ -58,6 +66,18 @@ public final class JoinGuard {
         }
     }
 
+    /** Records one of the first members, which may be paused or reachable only through a relay. */
+    public void expect(Origin member) {
+        if (!ended) {
+            resolved.putIfAbsent(member, false);
+        }
+    }
+
+    /** Records that a member has linked or terminated, and returns whether it was expected. */
+    public boolean resolve(Origin member) {
+        return !ended && Boolean.FALSE.equals(resolved.put(member, true));
+    }
+
     /** Extends the wait while a peer requests messages, or is being served. */
     public void repairing(long now) {
         if (quietAt - now > 0) {
@@ -66,14 +86,18 @@ public final class JoinGuard {
     }
 
     /** Re-evaluates after a step; {@code seeking} returns whether first peers may still be found. */
-    public void update(BooleanSupplier seeking, long now, Effects out) {
+    public void update(BooleanSupplier seeking, boolean isMesh, long now, Effects out) {
         if (ended) {
             return;
         }
         boolean late = now - deadline >= 0;
         ended = joined && late;
         waiting = !late && bytes > 0 && (!joined || quietAt - now > 0 || seeking.getAsBoolean());
-        if (!waiting) {
+        limiting = waiting || (!late && isMesh && bytes >= maxBytes && resolved.containsValue(false));
+        if (ended) {
+            resolved.clear();
+        }
+        if (!limiting) {
             held.forEach(stream -> out.add(new Effect.CreditAvailable(stream)));
             held.clear();
         }
@@ -85,7 +109,7 @@ public final class JoinGuard {
 
     /** Returns whether publishers of a stream must wait, and if so notifies them later. Critical streams never wait. */
     public boolean parkIfFull(String stream) {
-        if (!waiting || bytes < maxBytes || StreamName.isCritical(stream)) {
+        if (!limiting || bytes < maxBytes || StreamName.isCritical(stream)) {
             return false;
         }
         held.add(stream);

@@ -29,6 +29,7 @@ import dev.grapevine.protocol.topics.stream.RetainedWindow;
 import dev.grapevine.protocol.topics.stream.Topology;
 import dev.grapevine.protocol.topics.stream.TreeDigestSender;
 import dev.grapevine.protocol.topics.stream.TreeEdges;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -53,6 +54,7 @@ public final class LocalStreams {
     private final LocalStreamTable streams;
     private final HistoryPages histories;
     private final Readers readers;
+    private final MissedStreams missed = new MissedStreams();
     private final InterestRouter interest;
     private final StartOrderResolver startOrder;
     private long bytesSinceTick;
@@ -136,6 +138,7 @@ public final class LocalStreams {
             return;
         }
         if (streams.mayBeForgotten(stream, now) && readers.areAllLinked()) {
+            missed.record(stream, readers::removed);
             stream.startHere();
         }
         stream.used(now);
@@ -339,8 +342,16 @@ public final class LocalStreams {
         isIdle = false;
         RemoteReader reader = readers.linkUp(peer, wasRunningFirst, presentSince);
         reader.interest().reset(); // the peer may have forgotten its mutes, and otherwise repeats them
-        sendDigest(reader, streams.all(), out);
-        if (streams.all().stream().anyMatch(stream -> reader.start(stream) <= stream.last())) {
+        missed.linkUp(peer, now);
+        List<LocalStream> advertised = new ArrayList<>(streams.all());
+        for (String topic : missed.starts(peer).keySet()) {
+            LocalStream stream = streams.known(topic);
+            if (stream != null && isIdle(stream)) {
+                advertised.add(stream);
+            }
+        }
+        sendDigest(reader, advertised, out);
+        if (advertised.stream().anyMatch(stream -> start(stream, reader) <= stream.last())) {
             repairedAt = now;
         }
     }
@@ -385,6 +396,11 @@ public final class LocalStreams {
         if (!topology.isPartial()) {
             readers.memberPresent(member, wasRunningFirst);
         }
+    }
+
+    /** Prepares for the return of a member that is declared dead. */
+    public void memberDied(Origin member, long now) {
+        missed.died(member, now);
     }
 
     public void memberGone(Origin member) {
@@ -539,7 +555,11 @@ public final class LocalStreams {
     /** Evicts idle streams, unless a peer is unlinked: it would not learn their positions when it reconnects. */
     public void evictIdle(long now, Effects out) {
         if (readers.areAllLinked()) {
-            streams.evictIdle(now).forEach(stream -> interest.evicted(stream, now, out));
+            for (LocalStream stream : streams.evictIdle(now)) {
+                missed.record(stream, readers::removed);
+                interest.evicted(stream, now, out);
+            }
+            missed.expire(now);
         }
     }
 
@@ -575,9 +595,14 @@ public final class LocalStreams {
     private long sendDigest(RemoteReader peer, Collection<LocalStream> told, Effects out) {
         DigestBatch batch = new DigestBatch(peer.origin(), startOrder.uptimeMillisFor(peer.origin()), out);
         for (LocalStream stream : told) {
-            // Every reader was told of an idle stream, so one that does not know it is owed none of it.
-            batch.add(stream.lane(), stream.state(isIdle(stream) ? stream.last() + 1 : peer.start(stream)));
+            batch.add(stream.lane(), stream.state(start(stream, peer)));
         }
         return batch.end();
+    }
+
+    private long start(LocalStream stream, RemoteReader peer) {
+        Long start = missed.starts(peer.origin()).get(stream.topic());
+        // Any other reader was told of an idle stream, so one that does not know it is owed none of it.
+        return start != null ? start : isIdle(stream) ? stream.last() + 1 : peer.start(stream);
     }
 }

@@ -133,6 +133,11 @@ final class Readers {
         }
     }
 
+    /** Returns the start positions of a removed member, or null if they are not kept. */
+    @Nullable StreamStarts removed(Origin member) {
+        return removed.get(member);
+    }
+
     /** Creates the reader for a peer that is new, or returns after its removal. */
     private RemoteReader met(Origin peer, StreamStarts now) {
         StreamStarts before = removed.remove(peer);

@@ -19,7 +19,7 @@ class JoinGuardTest {
     private final List<Effect> effects = new ArrayList<>();
 
     private boolean holdsAt(long now, boolean seeking) {
-        guard.update(() -> seeking, now, effects::add);
+        guard.update(() -> seeking, true, now, effects::add);
         return guard.parkIfFull("t");
     }
 
