@@ -300,6 +300,24 @@ class SilentMemberTest {
         reader.assertReceives(2_000);
     }
 
+    @Test
+    void aMemberThatJoinedAmidManyTopicsReceivesWhatItMissedInAnOutage() {
+        FlowScenario s = scenario(3);
+        s.cluster.stop(1);
+        s.time(Flux.range(0, 3_000)
+                .concatMap(i -> s.topic(0, "user" + i).publish(SMALL))
+                .then());
+        s.cluster.replace(1);
+        Reader reader = s.read(s.topic(1), 0);
+        s.pass(10);
+        Partition cut = isolate(s, 1);
+        s.pass(30);
+        s.time(s.topic(0).publish(SMALL));
+        heal(s, cut);
+
+        reader.assertReceives(1);
+    }
+
     private static Partition isolate(FlowScenario s, int node) {
         return s.cluster.partition(
                 Set.of(node),

@@ -23,6 +23,9 @@ final class Readers {
     /** The maximum number of guests. Further peers are refused, and ask again. */
     static final int MAX_GUESTS = 16;
 
+    /** The start positions that are kept for all removed members together. */
+    private static final int MAX_REMOVED_STARTS = 1 << 18;
+
     private static final StreamStarts FROM_FIRST = new StreamStarts(new long[0], 0);
 
     private final Topology topology;
@@ -128,8 +131,11 @@ final class Readers {
     void memberGone(Origin member) {
         RemoteReader last = linked.remove(member);
         RemoteReader reader = last == null ? unlinked.remove(member) : last;
-        if (reader != null && !topology.isPartial() && reader.starts().isSmall()) {
+        if (reader != null && !topology.isPartial()) {
             keep(member, reader.starts(), removed, Limits.REMOVED_PEERS);
+            while (removed.values().stream().mapToLong(StreamStarts::size).sum() > MAX_REMOVED_STARTS) {
+                removed.remove(removed.keySet().iterator().next());
+            }
         }
     }
 

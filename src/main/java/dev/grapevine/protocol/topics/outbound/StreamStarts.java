@@ -1,7 +1,5 @@
 package dev.grapevine.protocol.topics.outbound;
 
-import dev.grapevine.protocol.topics.stream.Limits;
-
 /** A snapshot of where the local streams start for one peer. */
 final class StreamStarts {
 
@@ -23,8 +21,7 @@ final class StreamStarts {
         return stream.number() < begun ? Math.max(next[stream.index()], stream.start()) : stream.start();
     }
 
-    /** Returns whether the snapshot is cheap to keep. */
-    boolean isSmall() {
-        return next.length <= 2 * Limits.ACTIVE_STREAMS;
+    int size() {
+        return next.length;
     }
 }
