@@ -85,12 +85,25 @@ final class CounterRanges {
 
     /** Returns a hash of the counters as dots of the given origin, or 0 if there are none. */
     long hash(Origin origin) {
-        long seed = mixed(mixed(mixed(origin.id().high()) ^ origin.id().low()) ^ origin.epoch());
         long sum = 0;
         for (long[] span : all()) {
-            sum += mixed(mixed(seed ^ span[0]) ^ span[1]);
+            sum += hash(origin, span[0], span[1]);
         }
         return sum;
+    }
+
+    static long hash(Origin origin, long first, long last) {
+        long seed = mixed(mixed(mixed(origin.id().high()) ^ origin.id().low()) ^ origin.epoch());
+        return mixed(mixed(seed ^ first) ^ last);
+    }
+
+    /** Returns the counters beyond the run, as dots of the given origin. */
+    List<DotRange> cloud(Origin origin) {
+        return beyond == null
+                ? List.of()
+                : beyond.entrySet().stream()
+                        .map(span -> new DotRange(origin, span.getKey(), span.getValue()))
+                        .toList();
     }
 
     /** The SplitMix64 mixing function (Steele, Lea, Flood, "Fast splittable generators", 2014). */

@@ -5,15 +5,22 @@ import dev.grapevine.clock.VersionVector;
 import dev.grapevine.membership.Origin;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A mutable, growing causal context: the set of operations that a replica has applied. {@link CausalContext} is its
  * immutable wire form. Memory use is proportional to the number of gaps, not of dots. Not thread-safe.
+ *
+ * <p>The origins of absent writers are {@linkplain #settle settled}. Copying a set, and comparing two with the same settled
+ * part, takes time proportional to the other, active origins.
  *
  * <p>Origins can be pruned ("forgotten"), after which the set contains all of their dots, whether or not they were ever
  * issued. Pruned origins are identified by an epoch floor, so an unlisted origin below the floor must not issue further
@@ -24,7 +31,13 @@ public final class DotSet {
     /** Epochs from this value on (November 2004) are treated as wall-clock milliseconds. */
     private static final long FIRST_TIME = 1L << 40;
 
+    /** Fewer origins cost too little to be worth the round trip that an unknown hash takes. */
+    private static final int MIN_SETTLED = 4;
+
+    /** The active origins. */
     private final TreeMap<Origin, CounterRanges> origins = new TreeMap<>();
+
+    private SettledDots settled = SettledDots.EMPTY;
     private long ahead;
     private long floor;
     private long forgottenSum;
@@ -45,11 +58,13 @@ public final class DotSet {
     /** Returns a new set with the content of a snapshot. */
     public static DotSet of(CausalContext context) {
         DotSet set = new DotSet();
-        context.runs().counters().forEach((origin, counter) -> set.add(new DotRange(origin, 1, counter)));
-        context.cloud().forEach((DotRange range) -> set.add(range));
+        context.activeRuns().counters().forEach((origin, counter) -> set.add(new DotRange(origin, 1, counter)));
+        context.activeCloud().forEach((DotRange range) -> set.add(range));
         context.forgotten()
                 .spared()
                 .forEach(origin -> set.origins.computeIfAbsent(origin, none -> new CounterRanges()));
+        set.settled = context.settled();
+        set.ahead += set.settled.ahead();
         set.floor = context.forgotten().floor();
         set.forgottenSum = context.forgotten().sum();
         return set;
@@ -57,7 +72,7 @@ public final class DotSet {
 
     /** Returns whether a dot is in the set. */
     public boolean contains(Dot dot) {
-        CounterRanges spans = origins.get(dot.origin());
+        CounterRanges spans = counters(dot.origin());
         return spans == null ? isBelowFloor(dot.origin()) : spans.contains(dot.counter());
     }
 
@@ -65,7 +80,7 @@ public final class DotSet {
      * Returns whether an origin is pruned, that is, unlisted and below the floor. The set then contains all its dots.
      */
     public boolean hasPruned(Origin origin) {
-        return isBelowFloor(origin) && !origins.containsKey(origin);
+        return isBelowFloor(origin) && !names(origin);
     }
 
     /** Returns whether any origin was pruned. */
@@ -99,18 +114,23 @@ public final class DotSet {
 
     /** Returns the end of an origin's gapless run, or 0 if its first dot is missing. */
     public long run(Origin origin) {
-        CounterRanges spans = origins.get(origin);
+        CounterRanges spans = counters(origin);
         return spans == null ? 0 : spans.run();
     }
 
     /** Returns the number of listed origins. */
     public int origins() {
+        return origins.size() + settled.size();
+    }
+
+    /** Returns the number of listed origins that are not settled. */
+    public int activeOrigins() {
         return origins.size();
     }
 
-    /** Returns an ordered, unmodifiable live view of the listed origins. */
+    /** Returns an ordered copy of the listed origins. */
     public Set<Origin> named() {
-        return Collections.unmodifiableSet(origins.keySet());
+        return new TreeSet<>(mayDifferFrom(new DotSet()));
     }
 
     /**
@@ -118,7 +138,7 @@ public final class DotSet {
      * pruned.
      */
     public boolean names(Origin origin) {
-        return origins.containsKey(origin);
+        return origins.containsKey(origin) || settled.indexOf(origin) >= 0;
     }
 
     /** Returns the size of the dot cloud, which is the number of dots beyond the runs. */
@@ -128,7 +148,7 @@ public final class DotSet {
 
     /** Returns whether the set has no dots. */
     public boolean isEmpty() {
-        return origins.isEmpty() && floor == 0;
+        return origins() == 0 && floor == 0;
     }
 
     /** Adds a dot; returns false if it was already present. */
@@ -136,7 +156,7 @@ public final class DotSet {
         if (hasPruned(dot.origin())) {
             return false;
         }
-        CounterRanges spans = origins.computeIfAbsent(dot.origin(), origin -> new CounterRanges());
+        CounterRanges spans = activate(dot.origin());
         long before = spans.ahead();
         boolean isNew = spans.add(dot.counter());
         ahead += spans.ahead() - before;
@@ -148,6 +168,10 @@ public final class DotSet {
      * that is {@linkplain Past#BEHIND behind} adopts the other's, and one that is ahead keeps its own.
      */
     public void addAll(DotSet other) {
+        if (isEmpty()) {
+            settled = other.settled;
+            ahead = settled.ahead();
+        }
         Past past = past(other);
         other.minus(this).forEach(this::add);
         if (past != Past.AHEAD) {
@@ -166,7 +190,7 @@ public final class DotSet {
         if (floor >= other.floor && gone.isEmpty()) {
             return false;
         }
-        other.origins.keySet().stream().filter(other::isBelowFloor).forEach(this::spare);
+        other.mayDifferFrom(this).stream().filter(other::isBelowFloor).forEach(this::spare);
         gone.forEach(this::prune);
         floor = Math.max(floor, other.floor);
         return true;
@@ -189,12 +213,15 @@ public final class DotSet {
     public List<Origin> forgottenBy(DotSet other) {
         return other.floor == 0
                 ? List.of()
-                : origins.keySet().stream().filter(other::hasPruned).toList();
+                : mayDifferFrom(other).stream()
+                        .filter(other::hasPruned)
+                        .sorted()
+                        .toList();
     }
 
     /** Returns a hash of the whole set, which is equal for sets with the same applied operations and pruned origins. */
     public long hash() {
-        return forgottenSum + hash(origins.keySet()) + 31 * floor;
+        return forgottenSum + hash(origins.keySet()) + settled.hash() + 31 * floor;
     }
 
     /**
@@ -204,7 +231,7 @@ public final class DotSet {
     public long hash(Collection<Origin> some) {
         long sum = 0;
         for (Origin origin : some) {
-            CounterRanges spans = origins.get(origin);
+            CounterRanges spans = counters(origin);
             sum += spans == null ? 0 : spans.hash(origin);
         }
         return sum;
@@ -216,6 +243,7 @@ public final class DotSet {
      * @param origin the origin, which must not issue further operations
      */
     public void prune(Origin origin) {
+        activateAll(); // origins are pruned by the thousand
         forgottenSum += hash(List.of(origin));
         CounterRanges spans = origins.remove(origin);
         ahead -= spans == null ? 0 : spans.ahead();
@@ -230,9 +258,8 @@ public final class DotSet {
      * @param time the epoch that the member would have if it started now
      */
     public Origin successor(Origin origin, long time) {
-        Origin last = origins.lowerKey(new Origin(origin.id(), Long.MAX_VALUE));
-        long known = last != null && last.id().equals(origin.id()) ? last.epoch() : 0;
-        return new Origin(origin.id(), Math.max(time, 1 + Math.max(Math.max(floor, known), origin.epoch())));
+        long known = latest(origin).epoch();
+        return new Origin(origin.id(), Math.max(time, 1 + Math.max(floor, known)));
     }
 
     /**
@@ -240,8 +267,8 @@ public final class DotSet {
      * origin is already pruned.
      */
     public void spare(Origin origin) {
-        if (!hasPruned(origin)) {
-            origins.computeIfAbsent(origin, none -> new CounterRanges());
+        if (!hasPruned(origin) && !names(origin)) {
+            origins.put(origin, new CounterRanges());
         }
     }
 
@@ -258,7 +285,7 @@ public final class DotSet {
     }
 
     private void add(DotRange range) {
-        CounterRanges spans = origins.computeIfAbsent(range.origin(), origin -> new CounterRanges());
+        CounterRanges spans = activate(range.origin());
         long before = spans.ahead();
         spans.add(range.from(), range.to());
         ahead += spans.ahead() - before;
@@ -270,15 +297,90 @@ public final class DotSet {
     public List<DotRange> minus(DotSet other) {
         List<DotRange> rest = new ArrayList<>();
         CounterRanges nothing = new CounterRanges();
-        origins.forEach((origin, spans) -> {
-            if (other.hasPruned(origin)) {
-                return;
+        for (Origin origin : mayDifferFrom(other)) {
+            CounterRanges spans = counters(origin);
+            if (spans != null && !other.hasPruned(origin)) {
+                for (long[] span : spans.minus(Objects.requireNonNullElse(other.counters(origin), nothing))) {
+                    rest.add(new DotRange(origin, span[0], span[1]));
+                }
             }
-            for (long[] span : spans.minus(other.origins.getOrDefault(origin, nothing))) {
-                rest.add(new DotRange(origin, span[0], span[1]));
+        }
+        rest.sort(Comparator.comparing(DotRange::origin));
+        return rest;
+    }
+
+    /** Returns the listed origins, except those that both sets have settled with the same dots. */
+    private List<Origin> mayDifferFrom(DotSet other) {
+        List<Origin> all = new ArrayList<>(origins.keySet());
+        all.addAll(settled.differingFrom(other.settled));
+        return all;
+    }
+
+    /** Returns the counters of an origin for reading, or null if it is not listed. */
+    private @Nullable CounterRanges counters(Origin origin) {
+        CounterRanges active = origins.get(origin);
+        return active == null ? settled.counters(origin) : active;
+    }
+
+    /** Returns the counters of an origin for writing. */
+    private CounterRanges activate(Origin origin) {
+        CounterRanges spans = origins.get(origin);
+        if (spans == null) {
+            spans = Objects.requireNonNullElseGet(settled.counters(origin), CounterRanges::new);
+            settled = spans.isEmpty() ? settled : settled.filter(other -> !other.equals(origin));
+            origins.put(origin, spans);
+        }
+        return spans;
+    }
+
+    private void activateAll() {
+        for (int i = 0; i < settled.size(); i++) {
+            origins.computeIfAbsent(settled.origin(i), settled::counters);
+        }
+        settled = SettledDots.EMPTY;
+    }
+
+    /** Returns the origin that a member writes as: its latest listed one, unless its own is later. */
+    private Origin latest(Origin member) {
+        Origin end = new Origin(member.id(), Long.MAX_VALUE);
+        return later(later(member, origins.lowerKey(end)), settled.lower(end));
+    }
+
+    private static Origin later(Origin origin, @Nullable Origin other) {
+        return other != null && other.compareTo(origin) > 0 ? other : origin;
+    }
+
+    /**
+     * Settles exactly the origins that these members do not write as, which changes no dot. Replicas with the same members
+     * then have the same settled part, whatever writes are in flight between them.
+     */
+    public void settle(Iterable<Origin> members) {
+        if (origins() < MIN_SETTLED && settled.isEmpty()) {
+            return;
+        }
+        Set<Origin> writers = new HashSet<>();
+        members.forEach(member -> writers.add(latest(member)));
+        int active = origins.size();
+        writers.forEach(writer -> origins.computeIfAbsent(writer, settled::counters));
+        if (origins.size() > active) {
+            settled = settled.filter(origin -> !writers.contains(origin));
+        }
+        List<Origin> absent = new ArrayList<>(0);
+        origins.forEach((origin, spans) -> {
+            if (!spans.isEmpty() && !writers.contains(origin)) {
+                absent.add(origin);
             }
         });
-        return rest;
+        if (settled.size() + absent.size() < MIN_SETTLED) {
+            activateAll();
+        } else if (!absent.isEmpty()) {
+            SettledDots.Builder more = new SettledDots.Builder(absent.size());
+            for (Origin origin : absent) {
+                CounterRanges spans = Objects.requireNonNull(origins.remove(origin));
+                more.add(origin, spans.run(), spans.cloud(origin));
+            }
+            settled = settled.with(more.build());
+        }
     }
 
     /** Returns an immutable snapshot of the whole set for the wire. */
@@ -294,14 +396,11 @@ public final class DotSet {
             if (run > 0) {
                 runs.put(entry.getKey(), run);
             }
-            for (long[] span : entry.getValue().all()) {
-                if (span[0] > 1) {
-                    cloud.add(new DotRange(entry.getKey(), span[0], span[1]));
-                }
-            }
+            cloud.addAll(entry.getValue().cloud(entry.getKey()));
         }
-        return runs.isEmpty() && cloud.isEmpty() && floor == 0
+        return runs.isEmpty() && cloud.isEmpty() && settled.isEmpty() && floor == 0
                 ? CausalContext.EMPTY
-                : new CausalContext(VersionVector.of(runs), cloud, new PrunedOrigins(floor, forgottenSum, spared));
+                : new CausalContext(
+                        VersionVector.of(runs), cloud, new PrunedOrigins(floor, forgottenSum, spared), settled);
     }
 }

@@ -5,6 +5,7 @@ import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.internal.Durations;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
+import dev.grapevine.protocol.frame.ContextFrame;
 import dev.grapevine.protocol.jobs.JobFormat;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
@@ -186,7 +187,9 @@ final class LeaveCoordinator {
         return isInProgress()
                 && (confirmed
                         || !(input instanceof Input.Received received)
-                        || received.frames().stream().anyMatch(AntiEntropyFrame.StoreDigest.class::isInstance));
+                        || received.frames().stream()
+                                .anyMatch(frame -> frame instanceof AntiEntropyFrame.StoreDigest
+                                        || frame instanceof ContextFrame));
     }
 
     /** Counts the application's changes that only this member holds. Of the job store, only unfinished jobs can be lost. */

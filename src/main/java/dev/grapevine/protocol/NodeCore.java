@@ -13,6 +13,7 @@ import dev.grapevine.protocol.calls.ClusterView;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.CallSegment;
+import dev.grapevine.protocol.frame.ContextFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.Frame;
@@ -317,6 +318,8 @@ public final class NodeCore {
             }
         } else if (frame instanceof MembershipFrame membership) {
             swim.receive(peer, membership, now, fromSwim(now));
+        } else if (frame instanceof ContextFrame compressed) {
+            stores.expand(peer, compressed, (sender, restored) -> receive(sender, restored, now), now, out);
         } else if (frame instanceof AntiEntropyFrame.Applied answer) {
             stores.receive(peer, answer, swim.present().keySet(), now, out);
         } else if (frame instanceof AntiEntropyFrame store) {
@@ -343,7 +346,7 @@ public final class NodeCore {
 
     private Effect route(Effect effect) {
         if (effect instanceof Effect.Send send) {
-            Effect.Send routed = relays.route(send);
+            Effect.Send routed = relays.route(stores.compress(send, latest));
             links.sent(routed);
             return routed;
         }

@@ -27,7 +27,8 @@ final class ContextWire {
 
     static void write(WireWriter out, CausalContext context) {
         TreeMap<Origin, List<DotRange>> ranges = new TreeMap<>();
-        context.runs().counters().keySet().forEach(origin -> ranges.put(origin, List.of()));
+        VersionVector runs = context.runs();
+        runs.counters().keySet().forEach(origin -> ranges.put(origin, List.of()));
         int at = 0;
         List<DotRange> cloud = context.cloud();
         while (at < cloud.size()) {
@@ -39,12 +40,16 @@ final class ContextWire {
             ranges.put(origin, cloud.subList(from, at));
         }
         out.writeCount(ranges.size(), AntiEntropyFrame.MAX_ORIGINS, "origins");
-        ranges.forEach((origin, ahead) -> write(out, origin, context.runs().get(origin), ahead));
+        ranges.forEach((origin, ahead) -> write(out, origin, runs.get(origin), ahead));
     }
 
     private static void write(WireWriter out, Origin origin, long run, List<DotRange> ahead) {
         ValueWire.writeOrigin(out, origin);
         out.writeVarint(run, "run");
+        writeRanges(out, run, ahead);
+    }
+
+    static void writeRanges(WireWriter out, long run, List<DotRange> ahead) {
         out.writeCount(ahead.size(), AntiEntropyFrame.MAX_RANGES, "ranges");
         long last = run;
         for (DotRange range : ahead) {
@@ -65,11 +70,7 @@ final class ContextWire {
             if (run > 0) {
                 runs.put(origin, run);
             }
-            int ahead = in.readCount(AntiEntropyFrame.MAX_RANGES - cloud.size(), MIN_RANGE_BYTES, "ranges");
-            if (run == 0 && ahead == 0) {
-                throw new MalformedFrameException("origins: " + origin + " has no dots");
-            }
-            readRanges(in, origin, run, ahead, cloud);
+            readRanges(in, origin, run, cloud);
             before = origin;
         }
         return count == 0 ? CausalContext.EMPTY : new CausalContext(VersionVector.of(runs), cloud);
@@ -108,7 +109,7 @@ final class ContextWire {
                 context.runs(), context.cloud(), new PrunedOrigins(floor, sum, ValueWire.listOf(spared)));
     }
 
-    private static Origin readOriginAfter(@Nullable Origin before, WireReader in) {
+    static Origin readOriginAfter(@Nullable Origin before, WireReader in) {
         Origin origin = in.readOrigin();
         if (before != null && before.compareTo(origin) >= 0) {
             throw new MalformedFrameException("origins: " + origin + " is out of order after " + before);
@@ -116,7 +117,11 @@ final class ContextWire {
         return origin;
     }
 
-    private static void readRanges(WireReader in, Origin origin, long run, int count, List<DotRange> to) {
+    static void readRanges(WireReader in, Origin origin, long run, List<DotRange> to) {
+        int count = in.readCount(AntiEntropyFrame.MAX_RANGES - to.size(), MIN_RANGE_BYTES, "ranges");
+        if (run == 0 && count == 0) {
+            throw new MalformedFrameException("origins: " + origin + " has no dots");
+        }
         long last = run;
         for (int i = 0; i < count; i++) {
             long from = last + 2 + in.readVarint("gap");

@@ -3,6 +3,7 @@ package dev.grapevine.wire;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.CallSegment;
+import dev.grapevine.protocol.frame.ContextFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.Frame;
@@ -77,6 +78,8 @@ public final class FrameCodec {
             CallWire.write(writer, segment);
         } else if (frame instanceof MembershipFrame membership) {
             MembershipWire.write(writer, membership);
+        } else if (frame instanceof ContextFrame context) {
+            SettledWire.write(writer, context, this::write);
         } else if (frame instanceof AntiEntropyFrame.RangeFrame range) {
             RangeWire.write(writer, range);
         } else if (frame instanceof AntiEntropyFrame antiEntropy) {
@@ -152,7 +155,7 @@ public final class FrameCodec {
         return new Decoded(Collections.unmodifiableList(frames), in.skipped());
     }
 
-    private static @Nullable Frame readBody(int type, WireReader in) {
+    static @Nullable Frame readBody(int type, WireReader in) {
         return switch (type) {
             case FrameType.PING -> MembershipWire.readPing(in);
             case FrameType.ACK -> MembershipWire.readAck(in);
@@ -201,6 +204,9 @@ public final class FrameCodec {
             case FrameType.STATE_OUTLINE -> RangeWire.readOutline(in);
             case FrameType.RANGE_SUMS -> RangeWire.readSums(in);
             case FrameType.RANGE_ENTRIES -> RangeWire.readEntries(in);
+            case FrameType.COMPRESSED -> SettledWire.readCompressed(in);
+            case FrameType.SETTLED_QUERY -> SettledWire.readQuery(in);
+            case FrameType.SETTLED_ANSWER -> SettledWire.readAnswer(in);
             case FrameType.STORE_LIST -> AntiEntropyWire.readList(in);
             case FrameType.NEIGHBOUR -> OverlayWire.readNeighbour(in);
             case FrameType.RELEASE -> new OverlayFrame.Release();

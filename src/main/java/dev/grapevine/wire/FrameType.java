@@ -69,5 +69,9 @@ final class FrameType {
     static final int HISTORY_QUERY = 0x60;
     static final int HISTORY = 0x61;
 
+    static final int COMPRESSED = 0x70;
+    static final int SETTLED_QUERY = 0x71;
+    static final int SETTLED_ANSWER = 0x72;
+
     private FrameType() {}
 }

@@ -8,7 +8,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The frames that replicate stores: deltas, anti-entropy digests, range comparison and state transfer. */
-public sealed interface AntiEntropyFrame extends Frame {
+public sealed interface AntiEntropyFrame extends Frame
+        permits AntiEntropyFrame.Operations,
+                AntiEntropyFrame.StoreDigest,
+                AntiEntropyFrame.StoreSummary,
+                AntiEntropyFrame.AppliedQuery,
+                AntiEntropyFrame.Applied,
+                AntiEntropyFrame.StateRequest,
+                AntiEntropyFrame.StateOffer,
+                AntiEntropyFrame.StateChunk,
+                AntiEntropyFrame.InventoryQuery,
+                AntiEntropyFrame.Inventory,
+                AntiEntropyFrame.RangeFrame,
+                ContextFrame {
 
     /** The maximum number of operations or entries per frame. */
     int MAX_ENTRIES = 4096;

@@ -33,13 +33,13 @@ final class SizeBounds {
 
     /** Returns an upper bound for a causal context. */
     static int context(CausalContext context) {
-        int origins = context.runs().counters().size();
+        int origins = context.activeRuns().counters().size() + context.settled().size();
         Origin last = null;
-        for (DotRange range : context.cloud()) {
+        for (DotRange range : context.activeCloud()) {
             origins += range.origin().equals(last) ? 0 : 1;
             last = range.origin();
         }
         int spared = context.forgotten().spared().size();
-        return 26 + MAX_RUN_BYTES * origins + MAX_RANGE_BYTES * context.cloud().size() + ORIGIN * spared;
+        return 26 + MAX_RUN_BYTES * origins + MAX_RANGE_BYTES * context.cloudRanges() + ORIGIN * spared;
     }
 }

@@ -29,7 +29,9 @@ public enum Capability {
     /** Answers queries for the history of its topics, and retains the messages of idle ones. */
     HISTORY(6),
     /** Relays stores, calls and leaves, accepts a route beside a stalled link, and marks the end of a repair. */
-    FAILOVER(7);
+    FAILOVER(7),
+    /** Reads causal contexts whose settled part is replaced by its hash. */
+    SETTLED_CONTEXTS(7);
 
     /** The newest protocol version of this release. */
     public static final int LATEST_VERSION = 7;

@@ -41,7 +41,8 @@ public sealed interface JournalEntry {
         @Override
         public int size() {
             CausalContext context = after.state().context();
-            return 64 * (2 + context.runs().counters().size() + context.cloud().size());
+            return 64 * (2 + context.activeRuns().counters().size() + context.cloudRanges())
+                    + 12 * context.settled().size();
         }
     }
 }

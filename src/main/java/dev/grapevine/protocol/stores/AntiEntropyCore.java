@@ -11,6 +11,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
+import dev.grapevine.protocol.frame.ContextFrame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.frame.StoreList;
@@ -72,6 +73,8 @@ public final class AntiEntropyCore {
     private final HorizonPublisher horizons;
     private final PeerCapabilities capabilities;
     private final EarlyRemovals earlyRemovals;
+    private final ContextCompressor compressor;
+    private final ContextExpander expander;
     private long prunedAt;
 
     /**
@@ -113,7 +116,18 @@ public final class AntiEntropyCore {
         this.censusWriter = new CensusWriter(self, census, recovery, writers, links, now);
         this.capabilities = capabilities;
         StoreTombstones tombstones = new StoreTombstones(absentees, limits.tombstones());
-        this.stores = new StoreRegistry(self, settings, limits, random, clock, writers, tombstones, capabilities);
+        this.stores = new StoreRegistry(
+                self,
+                settings,
+                limits,
+                random,
+                clock,
+                writers,
+                () -> activeMembers().iterator(),
+                tombstones,
+                capabilities);
+        this.compressor = new ContextCompressor(stores::context, stores::settle);
+        this.expander = new ContextExpander(compressor, stores.backlogs(), links);
         this.readiness = new InitialSyncTracker(settings, stores);
         this.confirmations = new ConfirmationCoordinator(stores, links, recovery, capabilities);
         this.inventories = new InventorySync(stores, recovery);
@@ -122,6 +136,28 @@ public final class AntiEntropyCore {
         this.earlyRemovals = new EarlyRemovals(stores, localWriter);
         this.horizons = new HorizonPublisher(lifecycle, stores, tombstones, localWriter, clock, now);
         this.frames = new StoreFrameHandler(inventories, stores, readiness, confirmations, clocks, capabilities, links);
+    }
+
+    /** A member that has left may write until its links close. */
+    private List<Origin> activeMembers() {
+        List<Origin> active = new ArrayList<>(writers.members());
+        links.stream().filter(peer -> !writers.isPresent(peer)).forEach(active::add);
+        active.add(self);
+        return active;
+    }
+
+    /** Prepares any frame for sending: its causal contexts are compressed if the peer can restore them. */
+    public Effect.Send compress(Effect.Send send, Time now) {
+        return send.frame() instanceof AntiEntropyFrame frame
+                        && capabilities.supports(send.to(), Capability.SETTLED_CONTEXTS)
+                ? new Effect.Send(send.to(), send.lane(), compressor.compress(frame, now))
+                : send;
+    }
+
+    /** Reverses {@link #compress}, and passes each restored frame with its sender to {@code receiver}. */
+    public void expand(
+            Origin from, ContextFrame frame, BiConsumer<Origin, AntiEntropyFrame> receiver, Time now, Effects out) {
+        expander.receive(from, frame, receiver, now, out);
     }
 
     /**
@@ -268,6 +304,7 @@ public final class AntiEntropyCore {
         if (index < 0) {
             links.add(-index - 1, peer);
         }
+        expander.linkUp(peer);
         stores.linkUp(peer, out);
         recovery.linked(peer);
         if (capabilities.supports(peer, Capability.INVENTORY)) {
@@ -289,6 +326,7 @@ public final class AntiEntropyCore {
         readiness.linkDown(peer, now);
         confirmations.linkDown(peer);
         inventories.linkDown(peer);
+        expander.linkDown(peer);
         stores.backlogs().linkDown(peer);
         recovery.linkDown(peer);
         for (Store store : stores.all()) {
@@ -383,6 +421,7 @@ public final class AntiEntropyCore {
     public long untilTick(Time now) {
         boolean idle = confirmations.isEmpty()
                 && inventories.isIdle()
+                && expander.isIdle()
                 && horizons.isIdle()
                 && !readiness.isInProgress()
                 && stores.all().stream().allMatch(store -> store.sync().isIdle());
@@ -400,9 +439,12 @@ public final class AntiEntropyCore {
     public void tick(Time now, Effects out) {
         writers.tick(now, census.renewalHorizon(), census.isMinority(), isSyncing());
         inventories.tick(now, out);
+        compressor.evict(now);
+        expander.ask(now, out);
         recovery.evaluate();
         long idle = 2 * settings.transferTimeout().toNanos();
         for (Store store : stores.all()) {
+            stores.settleIfLong(store);
             store.transfers().expire(now, idle, stores.backlogs());
             store.sync().tick(links, random, now, out);
             localWriter.sweep(store, now, out);

@@ -33,7 +33,7 @@ final class DigestSender {
     /** The same on a slow or untried link, where the repairs of other stores and topics queue behind the answer. */
     private static final int SHORT_ANSWER_CHUNKS = 4;
 
-    /** Contexts with more origins are first compared by their hash. */
+    /** Contexts that would be sent with more origins are first compared by their hash. */
     private static final int SHORT_CONTEXT = 32;
 
     private final String name;
@@ -93,7 +93,10 @@ final class DigestSender {
 
     /** Starts a comparison by sending a digest, or only its hash if the context is long. */
     void compare(Origin peer, Effects out) {
-        if (map.context().origins() > SHORT_CONTEXT && capabilities.supports(peer, Capability.COMPACT_SYNC)) {
+        int listed = capabilities.supports(peer, Capability.SETTLED_CONTEXTS)
+                ? map.context().activeOrigins()
+                : map.context().origins();
+        if (listed > SHORT_CONTEXT && capabilities.supports(peer, Capability.COMPACT_SYNC)) {
             StoreSummary summary =
                     new StoreSummary(name, map.context().hash(), map.entries().sum());
             out.add(new Effect.Send(peer, Lane.DATA, summary));

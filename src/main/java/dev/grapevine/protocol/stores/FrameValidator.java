@@ -7,6 +7,7 @@ import dev.grapevine.clock.VersionVector;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotRange;
 import dev.grapevine.crdt.DotSet;
+import dev.grapevine.crdt.SettledDots;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Cursor;
@@ -55,19 +56,38 @@ final class FrameValidator {
 
     /** Returns why a causal context is invalid, or null if it is valid. */
     static @Nullable String problem(CausalContext context) {
-        if (context.runs().counters().size() + context.forgotten().spared().size() > AntiEntropyFrame.MAX_ORIGINS
-                || context.cloud().size() > AntiEntropyFrame.MAX_RANGES) {
-            return "causal context too large: " + context.runs().counters().size() + " origins and "
-                    + context.cloud().size() + " ranges";
+        int origins = context.activeRuns().counters().size() + context.settled().size();
+        if (origins + context.forgotten().spared().size() > AntiEntropyFrame.MAX_ORIGINS
+                || context.cloudRanges() > AntiEntropyFrame.MAX_RANGES) {
+            return "causal context too large: " + origins + " origins and " + context.cloudRanges() + " ranges";
         }
-        for (long counter : context.runs().counters().values()) {
+        if (!context.settled().isEmpty()
+                && (context.activeRuns().counters().keySet().stream().anyMatch(context::isSettled)
+                        || context.activeCloud().stream().map(DotRange::origin).anyMatch(context::isSettled)
+                        || context.forgotten().spared().stream().anyMatch(context::isSettled))) {
+            return "causal context lists an origin twice";
+        }
+        for (long counter : context.activeRuns().counters().values()) {
             if (counter <= 0 || counter > MAX_COUNTER) {
                 return "version vector counter out of range: " + counter;
             }
         }
-        for (DotRange range : context.cloud()) {
+        for (DotRange range : context.activeCloud()) {
             if (range.from() <= 0 || range.from() > range.to() || range.to() > MAX_COUNTER) {
                 return "invalid dot range from " + range.from() + " to " + range.to();
+            }
+        }
+        return null;
+    }
+
+    /** Returns why a fetched settled part is invalid, or null if it is valid. Contexts that name it rely on this check. */
+    static @Nullable String problem(SettledDots dots) {
+        for (int i = 0; i < dots.size(); i++) {
+            List<DotRange> cloud = dots.cloud(i);
+            long last =
+                    cloud.isEmpty() ? dots.run(i) : cloud.get(cloud.size() - 1).to();
+            if (last > MAX_COUNTER) {
+                return "dot counter out of range: " + last;
             }
         }
         return null;
@@ -156,12 +176,14 @@ final class FrameValidator {
 
     /** Returns whether a context contains a dot of this member that it never issued. */
     static boolean isForged(CausalContext context, Dot lastOwn) {
-        return context.runs().get(lastOwn.origin()) > lastOwn.counter()
-                || context.cloud().stream().anyMatch(range -> isForged(new Dot(range.origin(), range.to()), lastOwn));
+        return context.last(lastOwn.origin()) > lastOwn.counter();
     }
 
     /** Returns a context without the dots of this member that it never issued. */
     static CausalContext withoutForged(CausalContext context, Dot lastOwn) {
+        if (!isForged(context, lastOwn)) {
+            return context;
+        }
         Origin self = lastOwn.origin();
         TreeMap<Origin, Long> runs = new TreeMap<>(context.runs().counters());
         runs.computeIfPresent(

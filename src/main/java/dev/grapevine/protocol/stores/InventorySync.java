@@ -2,6 +2,7 @@ package dev.grapevine.protocol.stores;
 
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotSet;
+import dev.grapevine.crdt.SettledDots;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Inventory;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.InventoryQuery;
@@ -75,16 +76,16 @@ final class InventorySync {
         return scans.containsKey(peer);
     }
 
-    void answer(Origin from, InventoryQuery query, Effects out) {
+    void answer(Origin from, InventoryQuery query, boolean isCompressed, Effects out) {
         boolean withTombstones = query.emptiedSum() != stores.emptiedSum();
         boolean withHorizons = query.store().equals(InventoryQuery.FIRST) && stores.get(HorizonTable.STORE) != null;
         int maxBytes = withHorizons ? 0 : PAGE_BYTES;
         List<Inventory.Item> items = new ArrayList<>();
         int bytes = 0;
         Inventory.Item item = stores.item(query.store(), withTombstones);
-        while (item != null && (items.isEmpty() || bytes + item.size() <= maxBytes)) {
+        while (item != null && (items.isEmpty() || bytes + size(item, isCompressed) <= maxBytes)) {
             items.add(item);
-            bytes += item.size();
+            bytes += size(item, isCompressed);
             item = stores.item(item.name() + InventoryQuery.FIRST, withTombstones);
         }
         if (withHorizons) {
@@ -100,6 +101,12 @@ final class InventorySync {
                 recovery.isRestarted(),
                 recovery.censusHash());
         out.add(new Effect.Send(from, Lane.BULK, page));
+    }
+
+    private static int size(Inventory.Item item, boolean isCompressed) {
+        return isCompressed
+                ? new Inventory.Item(item.name(), item.context().withSettled(SettledDots.EMPTY), 0).size()
+                : item.size();
     }
 
     void receive(Origin from, Inventory page, Time now, Effects out) {

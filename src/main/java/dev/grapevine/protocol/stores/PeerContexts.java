@@ -6,7 +6,6 @@ import dev.grapevine.crdt.DotSet;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Time;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -74,20 +73,31 @@ final class PeerContexts {
      * @param kind selects the peers that count
      */
     long missing(DotSet operations, Predicate<Origin> kind) {
+        return operations.minus(known(operations, kind)).stream()
+                .mapToLong(DotRange::size)
+                .sum();
+    }
+
+    /** Returns whether the peers together are known to have applied all operations of a set that is not empty. */
+    boolean haveAll(DotSet operations) {
+        return covers(known(operations, peer -> true), operations);
+    }
+
+    private DotSet known(DotSet operations, Predicate<Origin> kind) {
         DotSet known = new DotSet();
-        List<DotRange> missing = operations.minus(known);
         for (Map.Entry<Origin, Report> peer : heard.entrySet()) {
             DotSet there = DotSet.of(peer.getValue().context);
             // A peer that pruned an absent member counts its operations as applied, even those that it never received.
-            if (!missing.isEmpty() && kind.test(peer.getKey()) && operations.past(there) != DotSet.Past.BEHIND) {
+            if (kind.test(peer.getKey())
+                    && !covers(known, operations)
+                    && operations.past(there) != DotSet.Past.BEHIND) {
                 known.addAll(there);
-                missing = operations.minus(known);
             }
         }
-        long count = 0;
-        for (DotRange range : missing) {
-            count += range.size();
-        }
-        return count;
+        return known;
+    }
+
+    private static boolean covers(DotSet known, DotSet operations) {
+        return !known.isEmpty() && operations.minus(known).isEmpty();
     }
 }

@@ -92,7 +92,7 @@ final class StoreFrameHandler {
         } else if (frame instanceof AppliedQuery query) {
             confirmations.answer(from, query, now, out);
         } else if (frame instanceof InventoryQuery query) {
-            inventories.answer(from, query, out);
+            inventories.answer(from, query, capabilities.supports(from, Capability.SETTLED_CONTEXTS), out);
         } else if (frame instanceof Inventory page) {
             inventory(from, page, now, out);
         }

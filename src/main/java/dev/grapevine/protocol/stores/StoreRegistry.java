@@ -53,6 +53,9 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     /** The time that the writer of a hidden value has to remove it. After that, other members do, at random delays. */
     private static final long GRACE_MILLIS = 30_000;
 
+    /** So few absent writers add little to the cost of a context. */
+    private static final int FEW_ORIGINS = 8;
+
     /**
      * An open store: its replica, its anti-entropy state and its outgoing state transfers.
      *
@@ -67,6 +70,9 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     private final LogBudget logs;
     private final StoreTombstones tombstones;
     private final WriterRegistry writers;
+    /** The members that may be writing. The origins of all others are settled. */
+    private final Iterable<Origin> active;
+
     private final PeerCapabilities capabilities;
     private Predicate<Origin> isSlow = peer -> false;
     private final Journal journal = new Journal();
@@ -97,10 +103,12 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
             RandomGenerator random,
             HybridClock clock,
             WriterRegistry writers,
+            Iterable<Origin> active,
             StoreTombstones tombstones,
             PeerCapabilities capabilities) {
         this.writer = self;
         this.writers = writers;
+        this.active = active;
         this.settings = settings;
         this.backlogs = new BacklogDetector(settings, peer -> isSlow.test(peer));
         this.logs = new LogBudget(settings.logBytes());
@@ -282,7 +290,14 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
             Store store = Objects.requireNonNull(byName.remove(name));
             logs.close(store.replica.log());
             outdatedHorizons.addAll(store.replica.dots().used());
-            keep(name, store.replica.map().context().toContext(), store.since, now.wallMillis(), now);
+            CausalContext applied = settle(store.replica.map().context().toContext());
+            if (store.replica.isPersistent() && applied.settled().size() > FEW_ORIGINS) {
+                // The journal has all its operations, and a queue is emptied too often to write its past writers each
+                // time.
+                addTombstone(name, applied, store.since, now.wallMillis(), now);
+            } else {
+                keep(name, applied, store.since, now.wallMillis(), now);
+            }
         }
     }
 
@@ -294,7 +309,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     }
 
     private void addTombstone(String name, CausalContext applied, long since, long emptiedAt, Time now) {
-        tombstones.add(name, applied, since, emptiedAt, now, gone -> {
+        tombstones.add(name, settle(applied), since, emptiedAt, now, gone -> {
             journalTombstone(gone.name(), CausalContext.EMPTY, 0);
             forgotten(gone.applied(), now);
         });
@@ -322,7 +337,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         StoreTombstones.Store before = tombstones.get(name);
         return store != null
                 ? store.replica.dots().last()
-                : new Dot(writer, before == null ? 0 : before.applied().runs().get(writer));
+                : new Dot(writer, before == null ? 0 : before.applied().run(writer));
     }
 
     /**
@@ -451,9 +466,30 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         return applied(name).run(upTo.origin()) >= upTo.counter();
     }
 
-    /** Returns the causal context of a store. */
+    /** Returns the causal context of a store, whose absent writers it settles first. */
     CausalContext context(String name) {
-        return applied(name).toContext();
+        Store store = byName.get(name);
+        if (store == null) {
+            return tombstones.settle(name, this::settle);
+        }
+        store.replica.map().context().settle(active);
+        return store.replica.map().context().toContext();
+    }
+
+    /** Returns an equal context whose absent writers are settled. */
+    CausalContext settle(CausalContext context) {
+        DotSet dots = DotSet.of(context);
+        dots.settle(active);
+        CausalContext settled = dots.toContext();
+        return settled.settled().equals(context.settled()) ? context : settled;
+    }
+
+    /** Settles a context that was loaded, pruned or received in full, even if no frame or call needs it. */
+    void settleIfLong(Store store) {
+        DotSet context = store.replica.map().context();
+        if (context.activeOrigins() > writers.present() + FEW_ORIGINS) {
+            context.settle(active);
+        }
     }
 
     boolean hasApplied(String name, DotSet operations) {

@@ -158,7 +158,7 @@ final class StoreSync {
         long rest = now.nanos() - changedAt;
         return applied.isEmpty()
                 ? rest >= settings.syncInterval().toNanos()
-                : alone || rest >= settings.maxSyncInterval().toNanos() || peers.missing(applied, peer -> true) == 0;
+                : alone || rest >= settings.maxSyncInterval().toNanos() || peers.haveAll(applied);
     }
 
     /**
@@ -215,6 +215,7 @@ final class StoreSync {
             asked = null;
             rounds.scheduleNow(now);
         }
+        askedWith = asked == null ? CausalContext.EMPTY : askedWith; // it would retain an outdated settled part
         DeferredRequest current = deferred;
         if (current != null && now.nanos() - current.until >= 0) {
             deferred = null;

@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,9 @@ final class StoreTombstones {
     /** Maximum number of tombstones skipped in the search for one that is safe to evict. */
     private static final int MAX_SKIPPED = 16;
 
+    /** A long list of settled origins is so compact that this many take the memory of one store name. */
+    private static final int SETTLED_PER_NAME = 16;
+
     /**
      * The tombstone of an empty store.
      *
@@ -42,7 +46,12 @@ final class StoreTombstones {
      */
     record Store(String name, CausalContext applied, long since, long until, long emptiedAt) {
         private int names() {
-            return 1 + applied.runs().counters().size() + applied.cloud().size();
+            return 1
+                    + applied.activeRuns().counters().size()
+                    + applied.cloudRanges()
+                    + Math.max(
+                            Math.min(applied.settled().size(), SETTLED_PER_NAME),
+                            applied.settled().size() / SETTLED_PER_NAME);
         }
 
         private long hash() {
@@ -119,6 +128,19 @@ final class StoreTombstones {
         sum += store.hash();
     }
 
+    /** Returns the context of a tombstone, and keeps it in the settled form; the empty context if there is none. */
+    CausalContext settle(String name, UnaryOperator<CausalContext> settle) {
+        Store store = stores.get(name);
+        if (store == null) {
+            return CausalContext.EMPTY;
+        }
+        CausalContext settled = settle.apply(store.applied);
+        if (!settled.settled().equals(store.applied.settled())) {
+            put(new Store(name, settled, store.since, store.until, store.emptiedAt));
+        }
+        return settled;
+    }
+
     /** Adds or replaces a tombstone, and passes each evicted one to {@code evicted}. */
     void add(String name, CausalContext applied, long since, long emptiedAt, Time now, Consumer<Store> evicted) {
         last = applied.equals(last) ? last : applied; // consecutive maps often have equal contexts: share the instance
@@ -159,10 +181,14 @@ final class StoreTombstones {
 
     /** Makes the needed tombstones of these writers candidates for eviction again. */
     void reconsider(Set<Origin> writers) {
-        needed.removeIf(
-                store -> (store.applied.runs().counters().keySet().stream().anyMatch(writers::contains)
-                                || store.applied.cloud().stream().anyMatch(range -> writers.contains(range.origin())))
-                        && byAge.add(store));
+        needed.removeIf(store -> hasAny(store.applied, writers) && byAge.add(store));
+    }
+
+    private static boolean hasAny(CausalContext applied, Set<Origin> writers) {
+        return writers.size() < applied.settled().size()
+                ? writers.stream().anyMatch(writer -> applied.last(writer) > 0)
+                : applied.runs().counters().keySet().stream().anyMatch(writers::contains)
+                        || applied.cloud().stream().anyMatch(range -> writers.contains(range.origin()));
     }
 
     HorizonTable horizons() {

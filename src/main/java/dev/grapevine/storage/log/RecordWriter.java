@@ -84,9 +84,10 @@ final class RecordWriter {
         start(Format.COMMIT);
         out.writeLong(rootHash);
         out.writeVarint(emptiedAt);
-        out.writeVarint(context.runs().counters().size());
-        context.runs().counters().forEach((origin, run) -> dot(new Dot(origin, run)));
-        out.writeVarint(context.cloud().size());
+        Map<Origin, Long> runs = context.runs().counters();
+        out.writeVarint(runs.size());
+        runs.forEach((origin, run) -> dot(new Dot(origin, run)));
+        out.writeVarint(context.cloudRanges());
         for (DotRange range : context.cloud()) {
             dot(new Dot(range.origin(), range.from()));
             out.writeVarint(range.to());

@@ -79,7 +79,7 @@ public final class DotGenerator {
      * @param alone whether no linked peer remains
      */
     public void peerDisconnected(CausalContext applied, boolean alone) {
-        replicated = Math.max(replicated, applied.runs().get(writer));
+        replicated = Math.max(replicated, applied.run(writer));
         heard = alone ? replicated : heard;
     }
 }

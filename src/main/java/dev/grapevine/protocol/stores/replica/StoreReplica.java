@@ -104,7 +104,7 @@ public final class StoreReplica {
         this.name = name;
         this.self = self;
         this.map = new DotMap(applied);
-        this.dots = new DotGenerator(self, applied.runs().get(self), map.context(), horizons);
+        this.dots = new DotGenerator(self, applied.run(self), map.context(), horizons);
         this.shown = TypedValue.isTyped(name)
                 ? new VisibleEntries(map, writers.self(), writers::isPresent, grace, writers::mayRemove)
                 : null;
@@ -578,7 +578,7 @@ public final class StoreReplica {
         joined.addAll(DotSet.of(other));
         int own = joined.names(dots.writer()) ? 0 : 1;
         return joined.origins() + own <= AntiEntropyFrame.MAX_ORIGINS
-                && joined.toContext().cloud().size() <= AntiEntropyFrame.MAX_RANGES;
+                && joined.toContext().cloudRanges() <= AntiEntropyFrame.MAX_RANGES;
     }
 
     private void overflow(Origin from, Operation operation, Effects out) {

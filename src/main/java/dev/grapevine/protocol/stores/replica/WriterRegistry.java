@@ -6,6 +6,7 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Time;
+import java.util.Collection;
 import java.util.TreeMap;
 
 /**
@@ -88,6 +89,10 @@ public final class WriterRegistry {
     /** Returns the configured size of the cluster, or 0. */
     public int expected() {
         return expected;
+    }
+
+    public Collection<Origin> members() {
+        return present.values();
     }
 
     public int present() {
