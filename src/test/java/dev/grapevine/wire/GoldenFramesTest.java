@@ -10,6 +10,7 @@ import dev.grapevine.clock.VersionVector;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotRange;
 import dev.grapevine.crdt.PrunedOrigins;
+import dev.grapevine.crdt.SettledDots;
 import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
@@ -37,6 +38,7 @@ import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallMessage.Status;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.frame.CallSegment;
+import dev.grapevine.protocol.frame.ContextFrame;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
 import dev.grapevine.protocol.frame.DisseminationFrame.Chunk;
@@ -202,6 +204,16 @@ class GoldenFramesTest {
                 .hasSameElementsAs(FrameTypes.callMessages());
     }
 
+    private static Frame settledAnswer() {
+        SettledDots.Builder both = new SettledDots.Builder(2);
+        both.add(A, 300, List.of());
+        both.add(B, 0, List.of(new DotRange(B, 3, 5)));
+        SettledDots dots = both.build();
+        return new ContextFrame.SettledAnswer(List.of(
+                new ContextFrame.Suffix(dots.hash(), 0, dots),
+                new ContextFrame.Suffix(-2, 300, dots.filter(B::equals))));
+    }
+
     private static Map<String, List<Frame>> frames() {
         Map<String, List<Frame>> frames = new TreeMap<>();
         frames.put("empty", List.of());
@@ -271,6 +283,10 @@ class GoldenFramesTest {
                 new InventoryQuery("flags", -2),
                 new Inventory("flags", "users", true, 3, List.of(new Inventory.Item("flags", CONTEXT, 7))),
                 new StateOffer("flags"),
+                new ContextFrame.Compressed(List.of(-2L), new Applied("flags", 9, CONTEXT)),
+                new ContextFrame.SettledQuery(
+                        List.of(new ContextFrame.Wanted("flags", -2, List.of(new ContextFrame.Prefix(300, 5))))),
+                settledAnswer(),
                 new StoreSummary("flags", 5, -2),
                 new RangeQuery("flags", -9, 3, true, List.of(new Span(7, 1), new Span(300, 40))),
                 new StateOutline("flags", -9, 300, -2, CONTEXT, CUT),

@@ -8,6 +8,7 @@ import dev.grapevine.clock.VersionVector;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotRange;
 import dev.grapevine.crdt.PrunedOrigins;
+import dev.grapevine.crdt.SettledDots;
 import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
@@ -17,6 +18,7 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.frame.CallSegment;
+import dev.grapevine.protocol.frame.ContextFrame;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
@@ -135,6 +137,12 @@ final class RandomFrames {
                         true,
                         random.nextLong()),
                 () -> new AntiEntropyFrame.StateOffer(name()),
+                () -> new ContextFrame.Compressed(
+                        listOf(random::nextLong), new AntiEntropyFrame.Applied(name(), number(), context())),
+                () -> new ContextFrame.SettledQuery(listOf(() -> new ContextFrame.Wanted(
+                        name(), random.nextLong(), List.of(new ContextFrame.Prefix(number(), random.nextLong()))))),
+                () -> new ContextFrame.SettledAnswer(
+                        listOf(() -> new ContextFrame.Suffix(random.nextLong(), number(), settled()))),
                 () -> new AntiEntropyFrame.RangeQuery(
                         name(), random.nextLong(), random.nextInt(99), random.nextBoolean(), listOf(this::span)),
                 () -> new AntiEntropyFrame.StateOutline(
@@ -302,6 +310,17 @@ final class RandomFrames {
                 ahead.values().stream().flatMap(List::stream).toList(),
                 // Never left out: what a later version appends would stand behind it.
                 new PrunedOrigins(1 + (number() >>> 1), random.nextLong(), List.copyOf(runs.keySet())));
+    }
+
+    private SettledDots settled() {
+        List<Origin> origins = listOf(this::origin).stream().distinct().sorted().toList();
+        SettledDots.Builder dots = new SettledDots.Builder(origins.size());
+        for (Origin origin : origins) {
+            long run = number() >>> 1;
+            List<DotRange> ranges = ranges(origin, run);
+            dots.add(origin, ranges.isEmpty() ? Math.max(run, 1) : run, ranges);
+        }
+        return dots.build();
     }
 
     private List<DotRange> ranges(Origin origin, long run) {
