@@ -1,12 +1,16 @@
 package dev.grapevine.crdt;
 
 import dev.grapevine.bytes.Bytes;
-import java.util.HashSet;
-import java.util.Set;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The layout of a counter's store: one part per writer, and under the empty key the floors, which are copies of the
- * parts at the last reset.
+ * The layout of a counter's store: each part under its id, and under the empty key the floors, which are the copies
+ * that resets made of the parts. A value lists parts in the order of their ids, and siblings merge to their maximum.
  */
 public final class CounterLayout {
 
@@ -19,32 +23,71 @@ public final class CounterLayout {
     /** How long a reset counter must be unchanged before its entries are removed. */
     public static final long QUIET_MILLIS = 10_000;
 
-    private static final int HEADER_BYTES = 2;
+    static final int HEADER_BYTES = 2;
 
     private CounterLayout() {}
 
-    /** Returns whether the entries are those of a counter to which nothing was added since its last reset. */
-    public static boolean isReset(SortedTree<Siblings> entries) {
-        Siblings floors = entries.get(FLOORS);
-        if (floors == null || !isCounterValue(floors.winner().value())) {
-            return false;
-        }
-        Set<Bytes> covered = new HashSet<>();
-        for (Sibling floor : floors.all()) {
-            for (int at = HEADER_BYTES; at + PART_BYTES <= floor.value().length(); at += PART_BYTES) {
-                covered.add(floor.value().slice(at, PART_BYTES));
-            }
-        }
-        for (int i = 1; i < entries.size(); i++) {
-            Bytes part = entries.at(i).getValue().winner().value();
-            if (part.length() != HEADER_BYTES + PART_BYTES || !covered.contains(part.slice(HEADER_BYTES, PART_BYTES))) {
-                return false;
-            }
-        }
-        return true;
+    /** Returns the key of a part. */
+    public static Bytes key(long id) {
+        return Bytes.wrap(ByteBuffer.allocate(Long.BYTES).putLong(id).array());
     }
 
-    private static boolean isCounterValue(Bytes value) {
+    /** Encodes parts that are ordered by id. */
+    public static Bytes encode(Collection<CounterPart> parts) {
+        ByteBuffer out = ByteBuffer.allocate(PART_BYTES * parts.size());
+        parts.forEach(part -> out.putLong(part.id()).putLong(part.up()).putLong(part.down()));
+        return new TypedValue(TypedValue.COUNTER, false, TypedValue.FOR_EVER, Bytes.wrap(out.array())).toBytes();
+    }
+
+    /** Returns the part that an entry holds, or null if it holds none. */
+    public static @Nullable CounterPart part(Bytes key, @Nullable Siblings held) {
+        return held != null && key.length() == Long.BYTES
+                ? find(held, key.asByteBuffer().getLong())
+                : null;
+    }
+
+    /** Returns the greatest valid version of a part, or null. Searches in place, so the floors need no index. */
+    static @Nullable CounterPart find(@Nullable Siblings held, long id) {
+        CounterPart found = null;
+        for (Sibling sibling : all(held)) {
+            ByteBuffer value = ByteBuffer.wrap(ByteArrays.of(sibling.value()));
+            int low = 0;
+            int high = count(sibling) - 1;
+            while (low <= high) {
+                int middle = (low + high) >>> 1;
+                long candidate = value.getLong(HEADER_BYTES + middle * PART_BYTES);
+                CounterPart part = candidate == id ? read(value, middle) : null;
+                if (part != null && part.up() >= 0 && part.down() >= 0) {
+                    found = found == null ? part : found.max(part);
+                }
+                low = candidate <= id ? middle + 1 : low;
+                high = candidate >= id ? middle - 1 : high;
+            }
+        }
+        return found;
+    }
+
+    static List<Sibling> all(@Nullable Siblings held) {
+        return held == null ? List.of() : held.all();
+    }
+
+    static Stream<CounterPart> parts(Sibling sibling) {
+        ByteBuffer value = ByteBuffer.wrap(ByteArrays.of(sibling.value()));
+        return IntStream.range(0, count(sibling)).mapToObj(index -> read(value, index));
+    }
+
+    /** Returns the number of parts in a value, which is 0 for another data type. */
+    static int count(Sibling sibling) {
+        return isCounterValue(sibling) ? sibling.valueLength() / PART_BYTES : 0;
+    }
+
+    static boolean isCounterValue(Sibling sibling) {
+        Bytes value = sibling.value();
         return value.length() % PART_BYTES == HEADER_BYTES && value.get(0) == TypedValue.COUNTER && value.get(1) == 0;
+    }
+
+    private static CounterPart read(ByteBuffer value, int index) {
+        int at = HEADER_BYTES + index * PART_BYTES;
+        return new CounterPart(value.getLong(at), value.getLong(at + 8), value.getLong(at + 16));
     }
 }

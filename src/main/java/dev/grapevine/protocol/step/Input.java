@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.step;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.clock.Dot;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.Address;
@@ -190,8 +191,23 @@ public sealed interface Input {
      * Writes or removes a key.
      *
      * @param value the value, or null to remove the key
+     * @param superseded the writes of the key to replace, or null for all
      */
-    record Write(String store, Bytes key, @Nullable Bytes value) implements OfStore {}
+    record Write(
+            String store,
+            Bytes key,
+            @Nullable Bytes value,
+            @Nullable List<Dot> superseded) implements OfStore {
+
+        public Write(String store, Bytes key, @Nullable Bytes value) {
+            this(store, key, value, null);
+        }
+
+        /** Returns a write that replaces only these writes of the key, and becomes a sibling of the others. */
+        public Write superseding(List<Dot> dots) {
+            return new Write(store, key, value, dots);
+        }
+    }
 
     /** Applies several writes to one store in order, and replicates them as one batch. */
     record Writes(String store, List<Write> writes) implements OfStore {}

@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.stores;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.clock.Dot;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.membership.Origin;
@@ -63,9 +64,15 @@ final class LocalWriter {
     private void apply(StoreReplica replica, List<Input.Write> writes, List<Operation> made, Time now, Effects out) {
         for (Input.Write write : writes) {
             Bytes value = write.value();
-            Operation operation = value != null && isRenewal(replica.name(), value)
-                    ? replica.renew(write.key(), value, stores.canRenew(links), now, out)
-                    : replica.write(write.key(), value, now, out);
+            List<Dot> superseded = write.superseded();
+            Operation operation;
+            if (superseded != null) {
+                operation = replica.supersede(write.key(), value, superseded, now, out);
+            } else if (value != null && isRenewal(replica.name(), value)) {
+                operation = replica.renew(write.key(), value, stores.canRenew(links), now, out);
+            } else {
+                operation = replica.write(write.key(), value, now, out);
+            }
             if (operation != null) {
                 made.add(operation);
             }

@@ -379,7 +379,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
 
     @Override
     public Input.Write withinLimit(Input.Write write) {
-        int limit = settings.antiEntropy().maxEntryBytes();
+        int limit = maxEntryBytes();
         if (length(write) > limit) {
             throw tooLarge(
                     "An entry of '" + TypedValue.name(write.store()) + "'",
@@ -388,6 +388,11 @@ public final class Ingress implements PublishIngress, WriteIngress {
                     "maxEntryBytes, grapevine.maps.max-entry");
         }
         return write;
+    }
+
+    @Override
+    public int maxEntryBytes() {
+        return settings.antiEntropy().maxEntryBytes();
     }
 
     @Override

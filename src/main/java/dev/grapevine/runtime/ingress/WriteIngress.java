@@ -107,6 +107,11 @@ public interface WriteIngress {
         return false;
     }
 
+    /** Returns the maximum combined size of a key and its value. */
+    default int maxEntryBytes() {
+        return Integer.MAX_VALUE;
+    }
+
     /** Returns the maximum number of non-empty stores. Peers refuse more. */
     default int maxStores() {
         return Integer.MAX_VALUE;

@@ -12,7 +12,6 @@ import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
-import dev.grapevine.runtime.store.CounterTotals;
 import dev.grapevine.runtime.store.CounterView;
 import dev.grapevine.runtime.store.FlagView;
 import dev.grapevine.runtime.store.KeyedCountersView;
@@ -59,8 +58,8 @@ public final class DataTypeFactory {
     }
 
     public ReplicatedCounter counter(String name) {
-        MapView<Bytes, CounterTotals> totals =
-                open(StoreType.COUNTER, name, Codecs.bytes(), CounterTotals.CODEC, CounterView.OPTIONS);
+        MapView<Bytes, Bytes> totals =
+                open(StoreType.COUNTER, name, Codecs.bytes(), Codecs.bytes(), MapOptions.defaults());
         return new CounterView(totals, () -> self.member().origin(), counterParts);
     }
 

@@ -2,6 +2,7 @@ package dev.grapevine.runtime.store;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.crdt.CounterState;
 import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
@@ -634,6 +635,15 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     /** Returns the current version of the store. */
     SortedTree<Siblings> entries() {
         return store.view().entries();
+    }
+
+    /** Returns a recent version of the store, read as a counter. */
+    CounterState counter(SortedTree<Siblings> version) {
+        return store.view().counter().at(version);
+    }
+
+    int maxEntryBytes() {
+        return store.ingress().maxEntryBytes();
     }
 
     ValueDecoder<V> decoder() {

@@ -86,6 +86,11 @@ record QuorumWriteGuard(WriteIngress delegate, QuorumView quorum) implements Wri
     }
 
     @Override
+    public int maxEntryBytes() {
+        return delegate.maxEntryBytes();
+    }
+
+    @Override
     public int maxStores() {
         return delegate.maxStores();
     }

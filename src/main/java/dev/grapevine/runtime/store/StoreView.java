@@ -1,7 +1,7 @@
 package dev.grapevine.runtime.store;
 
 import dev.grapevine.bytes.Bytes;
-import dev.grapevine.crdt.CounterLayout;
+import dev.grapevine.crdt.CounterState;
 import dev.grapevine.crdt.DotMap;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
@@ -70,6 +70,8 @@ public final class StoreView {
 
     /** Whether this store counts toward {@code maxStores}. */
     private volatile boolean hasContent;
+
+    private volatile CounterState counter = CounterState.EMPTY;
 
     private volatile SortedTree<Siblings> entries = SortedTree.empty();
     private final LookupCache lookups = new LookupCache(this::entries);
@@ -147,7 +149,13 @@ public final class StoreView {
     /** Stages the core's new version. Readers see it after {@link #changed}. */
     void stage(SortedTree<Siblings> version) {
         stored = version;
-        hasContent = version.size() > 0 && !CounterLayout.isReset(version);
+        CounterState next = counter.follow(version);
+        counter = next;
+        hasContent = version.size() > 0 && !next.isReset();
+    }
+
+    CounterState counter() {
+        return counter;
     }
 
     /** Returns the map as which this node has opened the store, and creates it on the first call. */

@@ -74,7 +74,7 @@ record ValueDecoder<V>(
         }
     }
 
-    private void reportFailure(RejectReason reason, String message) {
+    void reportFailure(RejectReason reason, String message) {
         observer.rejected(reason, message);
         warn(message);
     }

@@ -34,7 +34,7 @@ class DataTypeInputTest {
 
     private CounterView counter() {
         return new CounterView(
-                replica.open(StoreType.COUNTER, Codecs.bytes(), CounterTotals.CODEC, CounterView.OPTIONS),
+                replica.open(StoreType.COUNTER, Codecs.bytes(), Codecs.bytes(), MapOptions.defaults()),
                 () -> replica.self,
                 new AtomicLong());
     }
@@ -109,7 +109,7 @@ class DataTypeInputTest {
         CounterView counter = counter();
         counter.add(Long.MAX_VALUE).block();
         CounterView there = new CounterView(
-                other.open(StoreType.COUNTER, Codecs.bytes(), CounterTotals.CODEC, CounterView.OPTIONS),
+                other.open(StoreType.COUNTER, Codecs.bytes(), Codecs.bytes(), MapOptions.defaults()),
                 () -> other.self,
                 new AtomicLong());
         there.add(1).block();

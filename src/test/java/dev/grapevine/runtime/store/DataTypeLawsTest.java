@@ -191,7 +191,7 @@ class DataTypeLawsTest {
 
     private static CounterView counter(TypeReplica replica) {
         return new CounterView(
-                replica.open(StoreType.COUNTER, Codecs.bytes(), CounterTotals.CODEC, CounterView.OPTIONS),
+                replica.open(StoreType.COUNTER, Codecs.bytes(), Codecs.bytes(), MapOptions.defaults()),
                 () -> replica.self,
                 new AtomicLong());
     }

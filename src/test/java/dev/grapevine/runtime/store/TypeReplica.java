@@ -49,6 +49,8 @@ final class TypeReplica implements WriteIngress {
     /** What its clock says to whoever reads. */
     long wallMillis;
 
+    int maxEntryBytes = 256 << 10;
+
     TypeReplica(int number) {
         this.self = new Origin(new MemberId(0, number), 1);
     }
@@ -84,11 +86,21 @@ final class TypeReplica implements WriteIngress {
         Siblings held = map.get(operation.key);
         Bytes shown = held == null ? null : held.winner().value();
         Effect change = new Effect.StoreChanged("x", operation.key, shown, operation.dot.origin());
+        view.stage(map.entries());
         view.changed(map.entries(), List.of(change), subscriber -> {});
         return true;
     }
 
+    @Override
+    public int maxEntryBytes() {
+        return maxEntryBytes;
+    }
+
     void put(Bytes key, @Nullable Bytes value) {
+        put(key, value, null);
+    }
+
+    private void put(Bytes key, @Nullable Bytes value, @Nullable List<Dot> superseded) {
         Siblings held = map.entries().get(key);
         if (held != null || value != null) {
             List<Sibling> all = held == null ? List.of() : held.all();
@@ -96,7 +108,12 @@ final class TypeReplica implements WriteIngress {
             HybridTimestamp stamp = new HybridTimestamp(made.size() + 1L + ahead, 0);
             Sibling written = value == null ? null : new Sibling(dot, stamp, value);
             Operation operation = new Operation(
-                    key, dot, written, all.stream().map(Sibling::dot).toList());
+                    key,
+                    dot,
+                    written,
+                    superseded != null
+                            ? superseded
+                            : all.stream().map(Sibling::dot).toList());
             made.add(operation);
             receive(operation);
         }
@@ -112,7 +129,7 @@ final class TypeReplica implements WriteIngress {
     public Mono<Void> update(String store, int length, Input.Update.Decision decision) {
         return Mono.fromRunnable(() -> {
             for (Input.Write write : decision.decide(map.entries())) {
-                put(write.key(), write.value());
+                put(write.key(), write.value(), write.superseded());
             }
         });
     }

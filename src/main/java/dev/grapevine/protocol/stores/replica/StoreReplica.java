@@ -5,7 +5,6 @@ import dev.grapevine.clock.Dot;
 import dev.grapevine.clock.HybridClock;
 import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.crdt.CausalContext;
-import dev.grapevine.crdt.CounterLayout;
 import dev.grapevine.crdt.DotMap;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.crdt.KeyChange;
@@ -187,7 +186,7 @@ public final class StoreReplica {
 
     /** Returns whether readers see anything but an empty store. */
     public boolean hasContent() {
-        return shown().size() > 0 && (shown == null || !CounterLayout.isReset(shown()));
+        return shown().size() > 0 && (shown == null || !sweeper.isResetCounter(shown()));
     }
 
     public OperationLog log() {
@@ -239,6 +238,11 @@ public final class StoreReplica {
             return null;
         }
         return make(key, value, held == null ? List.of() : dotsOf(held), now, out);
+    }
+
+    /** Replaces only the given writes of a key. */
+    public Operation supersede(Bytes key, @Nullable Bytes value, List<Dot> replaced, Time now, Effects out) {
+        return make(key, value, replaced.subList(0, Math.min(replaced.size(), AntiEntropyFrame.MAX_DOTS)), now, out);
     }
 
     private static List<Dot> dotsOf(Siblings held) {

@@ -3,6 +3,7 @@ package dev.grapevine.protocol.stores.replica;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.clock.Dot;
 import dev.grapevine.crdt.CounterLayout;
+import dev.grapevine.crdt.CounterState;
 import dev.grapevine.crdt.DotMap;
 import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
@@ -49,6 +50,11 @@ final class StoreSweeper {
 
     private final DotMap map;
     private final WriterRegistry writers;
+    private CounterState counter = CounterState.EMPTY;
+
+    /** The version of a reset counter from which this member last removed its parts. */
+    private SortedTree<Siblings> swept = DotMap.NOTHING;
+
     private long sum;
     private long nextMillis;
     private long abandonedSince = Long.MAX_VALUE;
@@ -79,20 +85,29 @@ final class StoreSweeper {
         sum = entries.sum();
         abandonedSince = Long.MAX_VALUE;
         List<Removal> removals = new ArrayList<>(0);
-        if (quiet && CounterLayout.isReset(entries)) {
+        if (isResetCounter(entries) && quiet) {
             long resetAt = entries.at(0).getValue().winner().stamp().millis();
             boolean abandoned = now.wallMillis() - resetAt >= ABANDONED_MILLIS;
             boolean evict = abandoned && (entries.size() == 1 || resetAt <= evictUpTo);
             abandonedSince = abandoned && entries.size() > 1 ? resetAt : Long.MAX_VALUE;
-            for (int i = entries.size() == 1 ? 0 : 1; i < entries.size(); i++) {
-                collect(
-                        entries.at(i),
-                        removals,
-                        sibling -> writers.isOwn(sibling.dot().origin())
-                                || (evict && writers.hasEnded(sibling.dot().origin()) && writers.mayRemove(sibling)));
-            }
+            Predicate<Sibling> isObsolete =
+                    sibling -> writers.isOwn(sibling.dot().origin())
+                            || (evict && writers.hasEnded(sibling.dot().origin()) && writers.mayRemove(sibling));
+            boolean hasParts = entries.size() > 1;
+            entries.changesSince(hasParts && !evict ? swept : DotMap.NOTHING).forEachRemaining(change -> {
+                Siblings held = change.after();
+                if (held != null && !(hasParts && change.key().equals(CounterLayout.FLOORS))) {
+                    collect(Map.entry(change.key(), held), removals, isObsolete);
+                }
+            });
+            swept = entries;
         }
         return removals;
+    }
+
+    boolean isResetCounter(SortedTree<Siblings> entries) {
+        counter = counter.follow(entries);
+        return counter.isReset();
     }
 
     /** Returns the reset time of a counter that is kept only for absent writers; otherwise {@link Long#MAX_VALUE}. */
