@@ -29,7 +29,7 @@ public final class SettledDots {
     private SettledDots(Builder built) {
         this.origins = Arrays.copyOf(built.origins, built.size);
         this.runs = Arrays.copyOf(built.runs, built.size);
-        this.cloud = Map.copyOf(built.cloud);
+        this.cloud = built.cloud.isEmpty() ? Map.of() : built.cloud;
         this.hash = built.hash;
         this.ahead = built.ahead;
         this.cloudRanges = built.cloudRanges;

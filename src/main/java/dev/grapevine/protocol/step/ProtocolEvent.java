@@ -41,6 +41,7 @@ public enum ProtocolEvent {
     STATE_HEALED,
     /**
      * A peer reported fewer applied operations than before: an old digest arrived out of order, or the peer is faulty.
+     * Also counts the causal contexts that were outdated before they could be fetched.
      */
     STALE_DIGEST,
     /** An anti-entropy exchange sent operations. */
