@@ -159,6 +159,10 @@ public final class SimulatedCluster {
         return node.disk();
     }
 
+    SimulatedNode simulatedNode(int index) {
+        return nodes.get(index);
+    }
+
     SimulatedClusterBuilder config() {
         return config;
     }

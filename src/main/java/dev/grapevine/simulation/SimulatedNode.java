@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedNode extends SimulatedMember {
 
     private final SimulatedClusterBuilder config;
-    private final @Nullable SyncPolicy sync;
     private final SimulatedDisk disk;
+    private @Nullable SyncPolicy sync;
     private @Nullable Grapevine grapevine;
     private int alterationsBeforeStoredEpoch;
 
@@ -98,6 +98,11 @@ final class SimulatedNode extends SimulatedMember {
         } catch (IllegalStateException stoppedBeforeTheBind) {
             return false;
         }
+    }
+
+    /** Sets whether and how the next runs use the disk. */
+    void storage(@Nullable SyncPolicy policy) {
+        sync = policy;
     }
 
     boolean hasStorage() {

@@ -1,0 +1,39 @@
+package dev.grapevine.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.storage.SyncPolicy;
+import dev.grapevine.storage.log.PastWriters;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@NullMarked
+class OldClusterTest {
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void everyMemberInheritsTheEntriesAndThePastWriters(boolean hasStorage, @TempDir Path backups) {
+        SimulatedClusterBuilder builder = SimulatedCluster.builder();
+        SimulatedCluster cluster = OldCluster.start(
+                hasStorage ? builder.storage(SyncPolicy.ALWAYS) : builder,
+                new PastWriters(99).map("settings").counter("views"));
+
+        for (int member = 0; member < cluster.size(); member++) {
+            Grapevine node = cluster.node(member);
+            Path backup = backups.resolve("member-" + member);
+            cluster.await(node.backup(backup), Duration.ofSeconds(1));
+
+            assertThat(node.currentStorage().isPresent()).isEqualTo(hasStorage);
+            assertThat(node.map("settings", Codecs.utf8()).get(PastWriters.ENTRY))
+                    .isEqualTo(PastWriters.ENTRY);
+            assertThat(node.counter("views").value()).isEqualTo(100);
+            assertThat(PastWriters.listedIn(backup).values()).hasSize(7).allMatch(writers -> writers >= 100);
+        }
+    }
+}
