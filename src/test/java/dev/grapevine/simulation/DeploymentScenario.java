@@ -54,7 +54,7 @@ final class DeploymentScenario {
         if (hasStorage) {
             builder.storage(seed % 3 == 1 ? SyncPolicy.ALWAYS : SyncPolicy.EVERY_SECOND);
         }
-        this.cluster = builder.start();
+        this.cluster = OldCluster.startInSomeSeeds(builder, OldCluster.STATE_WORKLOAD);
         this.workload = new StateWorkload(cluster);
     }
 

@@ -56,7 +56,7 @@ final class EnqueueScenario {
         if (random.nextInt(4) == 0) {
             builder.expectedMembers(members);
         }
-        this.cluster = (hasStorage ? builder.storage(SyncPolicy.EVERY_SECOND) : builder).start();
+        this.cluster = OldCluster.startInSomeSeeds(hasStorage ? builder.storage(SyncPolicy.EVERY_SECOND) : builder);
         cluster.onStart(
                 (index, node) -> queue(index).work(4, job -> work(index, job)).subscribe());
         converge();

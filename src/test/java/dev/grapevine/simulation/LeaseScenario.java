@@ -57,7 +57,7 @@ final class LeaseScenario {
         if (seed % 5 == 0) {
             builder.storage(SyncPolicy.EVERY_SECOND);
         }
-        this.cluster = builder.start();
+        this.cluster = OldCluster.startInSomeSeeds(builder);
         this.checker = new LeaseChecker(cluster::report);
     }
 

@@ -72,15 +72,15 @@ class StateSimulationTest {
             this.seed = seed;
             this.random = SimulationRandom.derive(seed, "scenario");
             int members = random.nextInt(3, 6);
-            this.cluster = SimulatedCluster.builder()
+            SimulatedClusterBuilder builder = SimulatedCluster.builder()
                     .members(members)
                     .expectedMembers(members)
                     .seed(seed)
                     .encoding(seed % 4 == 0)
                     .latency(Duration.ofMillis(1), upTo(20))
                     .settings(random.nextBoolean() ? NodeSettings.DEFAULT : Tight.STORES)
-                    .replay(Seeds.replay("StateSimulationTest", seed))
-                    .start();
+                    .replay(Seeds.replay("StateSimulationTest", seed));
+            this.cluster = OldCluster.startInSomeSeeds(builder, OldCluster.STATE_WORKLOAD);
             this.workload = new ClusterWorkload(cluster);
             for (int node = 0; node < members; node++) {
                 shuffled.add(random.nextInt(node + 1), node);
