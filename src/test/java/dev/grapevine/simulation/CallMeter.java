@@ -33,7 +33,7 @@ final class CallMeter {
     enum Setup {
         IN_MEMORY,
         STORED,
-        /** All members make overlapping calls, so their contexts differ when they confirm. */
+        /** Stored, and all members make overlapping calls, so their contexts differ when they confirm. */
         CONCURRENT
     }
 
@@ -43,6 +43,9 @@ final class CallMeter {
 
     /** Two rounds of digests. The calls end halfway, so that their delayed costs count. */
     private static final Duration WINDOW = Duration.ofSeconds(20);
+
+    /** By then the claims and job states of earlier calls have been removed, which is not idle traffic. */
+    private static final Duration CLEANUP = Duration.ofSeconds(80);
 
     private static final int ROUNDS = 10;
 
@@ -62,7 +65,7 @@ final class CallMeter {
         this.setup = setup;
         SimulatedClusterBuilder builder =
                 SimulatedCluster.builder().members(MEMBERS).expectedMembers(MEMBERS);
-        if (setup == Setup.STORED) {
+        if (setup != Setup.IN_MEMORY) {
             builder.storage(SyncPolicy.EVERY_SECOND);
         }
         cluster =
@@ -107,7 +110,7 @@ final class CallMeter {
 
     /** Returns the bytes per call. Those of renewals are per second of holding a lease. */
     Map<String, Long> measure() {
-        cluster.advance(WINDOW);
+        cluster.advance(CLEANUP);
         long before = bytesSent(cluster);
         cluster.advance(WINDOW);
         idleBytes = bytesSent(cluster) - before;
@@ -116,6 +119,21 @@ final class CallMeter {
         measureRenewals();
         measureSchedules();
         return new LinkedHashMap<>(costs);
+    }
+
+    /** Returns all bytes from a member's exit until the others have made every call, while their views still change. */
+    long bytesAroundAnExit(boolean isKilled) {
+        cluster.advance(WINDOW);
+        long before = bytesSent(cluster) + bytesStored();
+        if (isKilled) {
+            cluster.crash(2);
+        } else {
+            cluster.stop(2);
+        }
+        useEveryStore(0);
+        useEveryStore(1);
+        cluster.advance(WINDOW);
+        return bytesSent(cluster) + bytesStored() - before;
     }
 
     /** Returns how many writers the stores of the map, the jobs and the leases list. */
@@ -189,13 +207,13 @@ final class CallMeter {
         assertThat(cluster.time()).as("the end of the calls of %s", name).isLessThan(end);
         cluster.advance(end.minus(cluster.time()));
         costs.put(name, (bytesSent(cluster) - sent - idleBytes) / count);
-        if (setup == Setup.STORED && !name.equals("caughtUp")) { // a read stores nothing to compare with
+        if (setup != Setup.IN_MEMORY && !name.equals("caughtUp")) { // a read stores nothing to compare with
             costs.put(name + " on disk", (bytesStored() - stored) / count);
         }
     }
 
     private long bytesStored() {
-        for (int member = 0; setup == Setup.STORED && member < MEMBERS; member++) {
+        for (int member = 0; setup != Setup.IN_MEMORY && member < MEMBERS; member++) {
             SimulatedDisk disk = cluster.disk(member);
             disk.copy().forEach((file, content) -> fileSizes.put(disk.locate(file), content.length));
         }

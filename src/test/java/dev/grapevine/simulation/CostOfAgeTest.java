@@ -82,6 +82,14 @@ class CostOfAgeTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
+    void theBoundHoldsAtTheMomentOfAnExit(boolean isKilled) {
+        assertThat(new CallMeter(Setup.STORED, 5_000).bytesAroundAnExit(isKilled))
+                .isLessThanOrEqualTo(2 * new CallMeter(Setup.STORED, 0).bytesAroundAnExit(isKilled));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     void aJoinWithManyTinyMapsCostsAtMostThreeTimesAsMuchAsInANewCluster(boolean keepsDirectory) {
         assertThat(bytesToJoin(1_000, keepsDirectory)).isLessThanOrEqualTo(3 * bytesToJoin(0, keepsDirectory));
     }
@@ -91,7 +99,7 @@ class CostOfAgeTest {
         Map<String, Long> old = meter.measure();
         System.out.printf("Bytes, %s, %s:%n  new %s%n  old %s%n", meter.setup, age, young, old);
         assertSoftly(softly -> young.forEach((call, bytes) ->
-                softly.assertThat(old.get(call)).as("%s, %s", call, age).isLessThanOrEqualTo(2 * bytes)));
+                softly.assertThat(old.get(call)).as("%s, %s", call, age).isBetween(1L, 2 * bytes)));
     }
 
     /** Includes the first round of digests. The joiner has missed a write to every tenth map. */
