@@ -304,7 +304,7 @@ final class RollingMember {
     }
 
     /** As {@link MemberMain} tells, which may use more than the released version has. */
-    private static void tell(String what, Member about) {
+    static void tell(String what, Member about) {
         System.out.println(String.join(
                 " ",
                 MemberMain.MARK,

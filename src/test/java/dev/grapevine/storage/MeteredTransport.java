@@ -11,11 +11,11 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Decorates a transport, its endpoint and its links to add up the sizes of the frames that a node receives. */
-final class MeteredTransport {
+public final class MeteredTransport {
 
     private MeteredTransport() {}
 
-    static Transport of(Transport transport, LongAdder received) {
+    public static Transport of(Transport transport, LongAdder received) {
         return (Transport) meter(transport, received);
     }
 
