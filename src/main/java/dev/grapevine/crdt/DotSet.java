@@ -109,6 +109,9 @@ public final class DotSet {
      * Returns whether this set contains every dot of another, including those of the origins that the other has pruned.
      */
     public boolean containsAll(DotSet other) {
+        if (floor == 0 && other.settled.size() > origins()) {
+            return false; // a joiner asks this for every store after each step
+        }
         return other.minus(this).isEmpty() && past(other) != Past.BEHIND;
     }
 
@@ -295,9 +298,10 @@ public final class DotSet {
      * Returns the dots that are in this set but not in another, as non-adjacent ranges ordered by origin and counter.
      */
     public List<DotRange> minus(DotSet other) {
-        List<DotRange> rest = new ArrayList<>();
+        boolean lacksAll = other.floor == 0 && other.origins() == 0; // a joiner's store: no origin needs a search
+        List<DotRange> rest = lacksAll ? settled.ranges() : new ArrayList<>();
         CounterRanges nothing = new CounterRanges();
-        for (Origin origin : mayDifferFrom(other)) {
+        for (Origin origin : lacksAll ? origins.keySet() : mayDifferFrom(other)) {
             CounterRanges spans = counters(origin);
             if (spans != null && !other.hasPruned(origin)) {
                 for (long[] span : spans.minus(Objects.requireNonNullElse(other.counters(origin), nothing))) {

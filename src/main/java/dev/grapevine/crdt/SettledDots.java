@@ -116,6 +116,18 @@ public final class SettledDots {
         return differing;
     }
 
+    /** Returns all dots in order, as a new list. */
+    List<DotRange> ranges() {
+        List<DotRange> ranges = new ArrayList<>(size() + cloudRanges);
+        for (int i = 0; i < size(); i++) {
+            if (runs[i] > 0) {
+                ranges.add(new DotRange(origins[i], 1, runs[i]));
+            }
+            cloud(i).forEach(ranges::add);
+        }
+        return ranges;
+    }
+
     /** Returns the dots of the matching origins. */
     public SettledDots filter(Predicate<Origin> isKept) {
         Builder kept = new Builder(size());
