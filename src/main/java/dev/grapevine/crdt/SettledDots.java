@@ -3,9 +3,9 @@ package dev.grapevine.crdt;
 import dev.grapevine.membership.Origin;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -19,8 +19,10 @@ public final class SettledDots {
 
     private final Origin[] origins;
     private final long[] runs;
-    /** The dots beyond the holes that killed writers have left. */
-    private final Map<Origin, List<DotRange>> cloud;
+    /** The indices of the origins with holes, as killed writers leave them, and the dots of each beyond its run. */
+    private final int[] withHoles;
+
+    private final List<List<DotRange>> cloud;
 
     private final long hash;
     private final long ahead;
@@ -29,7 +31,9 @@ public final class SettledDots {
     private SettledDots(Builder built) {
         this.origins = Arrays.copyOf(built.origins, built.size);
         this.runs = Arrays.copyOf(built.runs, built.size);
-        this.cloud = built.cloud.isEmpty() ? Map.of() : built.cloud;
+        this.withHoles =
+                built.cloud.keySet().stream().mapToInt(Integer::intValue).toArray();
+        this.cloud = List.copyOf(built.cloud.values());
         this.hash = built.hash;
         this.ahead = built.ahead;
         this.cloudRanges = built.cloudRanges;
@@ -55,7 +59,8 @@ public final class SettledDots {
 
     /** Returns an origin's dots beyond its run. */
     public List<DotRange> cloud(int index) {
-        return cloud.isEmpty() ? List.of() : cloud.getOrDefault(origins[index], List.of());
+        int found = Arrays.binarySearch(withHoles, index);
+        return found < 0 ? List.of() : cloud.get(found);
     }
 
     public int cloudRanges() {
@@ -179,7 +184,7 @@ public final class SettledDots {
     public static final class Builder {
         private final Origin[] origins;
         private final long[] runs;
-        private final Map<Origin, List<DotRange>> cloud = new HashMap<>();
+        private final Map<Integer, List<DotRange>> cloud = new TreeMap<>();
         private int size;
         private long hash;
         private long ahead;
@@ -196,7 +201,7 @@ public final class SettledDots {
             runs[size++] = run;
             hash += run == 0 ? 0 : CounterRanges.hash(origin, 1, run);
             if (!beyond.isEmpty()) {
-                cloud.put(origin, List.copyOf(beyond));
+                cloud.put(size - 1, List.copyOf(beyond));
                 cloudRanges += beyond.size();
                 for (DotRange range : beyond) {
                     hash += CounterRanges.hash(origin, range.from(), range.to());

@@ -516,8 +516,11 @@ public final class AntiEntropyCore {
                 knowsMembers.and(peer -> !inventories.isPending(peer)),
                 lacksState ? recovery.unaccountedMembers() : 0,
                 expects && !links.isEmpty() && !recovery.votes());
-        boolean changed = readiness.evaluate(
-                cluster, now, (peer, name) -> stores.open(name, now).sync().requestDigest(peer, out));
+        boolean changed = readiness.evaluate(cluster, now, (peer, name) -> {
+            if (!expander.holdsFramesOf(peer)) { // otherwise the digest has probably arrived
+                stores.open(name, now).sync().requestDigest(peer, out);
+            }
+        });
         if (changed && readiness.hasData()) {
             earlyRemovals.repeat(now, out);
             if (readiness.incompleteMillis(now) == 0) { // otherwise the values may still arrive

@@ -39,8 +39,10 @@ final class ContextCompressor {
     /** The overhead of a retained part, in origins. */
     private static final int ENTRY_WEIGHT = 16;
 
-    /** The counters in an answer. It may have more if its table of origins is larger, which each answer repeats. */
-    private static final int ANSWER_BYTES = 128 << 10;
+    /** Each answer repeats its table of origins, so its counters may take three times as much, within these bounds. */
+    private static final int MIN_ANSWER_BYTES = 64 << 10;
+
+    private static final int MAX_ANSWER_BYTES = 384 << 10;
     /** A small answer does not queue behind state transfers, because confirmations wait for it. */
     private static final int URGENT_BYTES = 8 << 10;
 
@@ -121,7 +123,8 @@ final class ContextCompressor {
             suffix.addOriginsTo(origins);
             bytes += suffix.size();
             boolean fits = origins.size() <= AntiEntropyFrame.MAX_ORIGINS
-                    && bytes <= Math.max(ANSWER_BYTES, origins.size() * SettledAnswer.ORIGIN_BYTES);
+                    && bytes <= MAX_ANSWER_BYTES
+                    && bytes <= Math.max(MIN_ANSWER_BYTES, 3 * origins.size() * SettledAnswer.ORIGIN_BYTES);
             if (!fits && !suffixes.isEmpty()) {
                 break;
             }

@@ -19,6 +19,7 @@ import dev.grapevine.protocol.step.Time;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -68,6 +69,8 @@ final class ContextExpander {
         long heldBytes;
         boolean isAsked;
         long askedAt;
+        /** The first hash of the latest query. The answer to a repeated query must not trigger a second successor. */
+        long awaited;
 
         List<Expansion> release(long hash) {
             Fetch fetch = fetches.remove(hash);
@@ -151,12 +154,14 @@ final class ContextExpander {
             return;
         }
         backlogs.received(from, now);
+        source.isAsked &=
+                answer.suffixes().isEmpty() || answer.suffixes().get(0).hash() != source.awaited;
         for (Suffix suffix : answer.suffixes()) {
+
             Fetch fetch = source.fetches.get(suffix.hash());
             if (fetch == null) {
                 continue;
             }
-            source.isAsked = false;
             SettledDots part = fetch.local
                     .filter(origin -> origin.epoch() < suffix.fromEpoch())
                     .with(suffix.dots());
@@ -189,25 +194,35 @@ final class ContextExpander {
     /** Keeps one query in flight to each peer, so that the parts that are missed meanwhile share the next. */
     void ask(Time now, Effects out) {
         sources.forEach((peer, source) -> {
-            if ((!source.isAsked || !backlogs.isBacklogged(peer, source.askedAt, now))
-                    && !isUnderway(source.fetches.keySet().iterator().next(), now)) {
-                source.isAsked = true;
-                source.askedAt = now.nanos();
-                List<Wanted> wanted = source.fetches.entrySet().stream()
-                        .limit(ContextFrame.MAX_WANTED)
-                        .map(fetch ->
-                                new Wanted(fetch.getValue().store, fetch.getKey(), prefixes(fetch.getValue().local)))
-                        .toList();
-                out.add(new Effect.Send(peer, Lane.DATA, new SettledQuery(wanted)));
+            if (source.isAsked && backlogs.isBacklogged(peer, source.askedAt, now)) {
+                return;
+            }
+            Long first = source.fetches.keySet().iterator().next();
+            List<Source> others = sources.values().stream()
+                    .filter(other -> !other.equals(source) && other.isAsked && other.fetches.containsKey(first))
+                    .toList();
+            // If several peers are slow, this member's own link is, and more answers would only queue there.
+            long delay = others.size() < 2 ? HEDGE_NANOS : HEDGE_NANOS * others.size() * others.size();
+            if (others.stream().allMatch(other -> now.nanos() - other.askedAt >= delay)) {
+                boolean fromEnd =
+                        others.stream().anyMatch(other -> other.awaited == first); // so that both answers are useful
+                out.add(new Effect.Send(peer, Lane.DATA, query(source, fromEnd, now)));
             }
         });
     }
 
-    private boolean isUnderway(long hash, Time now) {
-        return sources.values().stream()
-                .anyMatch(source -> source.isAsked
-                        && now.nanos() - source.askedAt < HEDGE_NANOS
-                        && source.fetches.containsKey(hash));
+    private static SettledQuery query(Source source, boolean fromEnd, Time now) {
+        List<Map.Entry<Long, Fetch>> fetches = new ArrayList<>(source.fetches.entrySet());
+        if (fromEnd) {
+            Collections.reverse(fetches);
+        }
+        source.isAsked = true;
+        source.askedAt = now.nanos();
+        source.awaited = fetches.get(0).getKey();
+        return new SettledQuery(fetches.stream()
+                .limit(ContextFrame.MAX_WANTED)
+                .map(fetch -> new Wanted(fetch.getValue().store, fetch.getKey(), prefixes(fetch.getValue().local)))
+                .toList());
     }
 
     private static List<Prefix> prefixes(SettledDots dots) {
@@ -222,6 +237,10 @@ final class ContextExpander {
                         dots.hash()
                                 - dots.filter(origin -> origin.epoch() >= epoch).hash()))
                 .toList();
+    }
+
+    boolean holdsFramesOf(Origin peer) {
+        return sources.containsKey(peer);
     }
 
     boolean isIdle() {

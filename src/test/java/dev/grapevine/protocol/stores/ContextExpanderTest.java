@@ -125,6 +125,34 @@ class ContextExpanderTest {
     }
 
     @Test
+    void aRepeatedQueryDoesNotDoubleTheLaterOnes() {
+        for (int i = 1; i <= 200; i++) {
+            send(PEER, new Applied("s" + i, 1, context(10, i)));
+        }
+        now = new Time(1_000_000_000L, 0);
+        expander.ask(now, effects::add);
+        assertThat(effects).hasSize(2);
+
+        answerQuery();
+        answerQuery();
+
+        assertThat(effects).hasSize(1);
+    }
+
+    @Test
+    void aSecondPeerIsAskedForOtherPartsThanTheSlowOne() {
+        for (int i = 1; i <= 200; i++) {
+            send(PEER, new Applied("s" + i, 1, context(10, i)));
+            send(OTHER_PEER, new Applied("s" + i, 1, context(10, i)));
+        }
+        now = new Time(500_000_000L, 0);
+        expander.ask(now, effects::add);
+
+        assertThat(answerQuery().suffixes())
+                .doesNotContainAnyElementsOf(answerQuery().suffixes());
+    }
+
+    @Test
     void aFrameIsDroppedIfItsSenderHasEvictedThePart() {
         send(PEER, new Applied("a", 1, context(100, 1)));
         now = new Time(30_000_000_000L, 0);
