@@ -39,6 +39,16 @@ public final class CounterLayout {
         return new TypedValue(TypedValue.COUNTER, false, TypedValue.FOR_EVER, Bytes.wrap(out.array())).toBytes();
     }
 
+    /** Encodes the last version of a part. It lists the part twice, which older releases read as once. */
+    public static Bytes seal(CounterPart part) {
+        return encode(List.of(part, part));
+    }
+
+    /** Returns whether the entry of a part is its last version, so that no replica or directory can have a later one. */
+    public static boolean isSealed(Siblings part) {
+        return count(part.winner()) == 2;
+    }
+
     /** Returns the part that an entry holds, or null if it holds none. */
     public static @Nullable CounterPart part(Bytes key, @Nullable Siblings held) {
         return held != null && key.length() == Long.BYTES

@@ -39,17 +39,10 @@ public record CounterState(
         }
         Siblings oldFloors = entries.get(FLOORS);
         Siblings floors = next.get(FLOORS);
-        Set<Bytes> changed = new LinkedHashSet<>(); // keeps the key order, in which lookups are fastest
-        next.changesSince(entries).forEachRemaining(change -> changed.add(change.key()));
-        if (changed.remove(FLOORS)) {
-            addKeys(oldFloors, floors, changed);
-            addKeys(floors, oldFloors, changed);
-        }
-
         TreeEditor<Siblings> editor = uncovered.edit();
         BigInteger sum = value;
         int invalid = invalidParts;
-        for (Bytes key : changed) {
+        for (Bytes key : changedParts(entries, next)) {
             Siblings before = uncovered.get(key);
             Siblings after = next.get(key);
             CounterPart oldPart = CounterLayout.part(key, before);
@@ -63,6 +56,17 @@ public record CounterState(
             }
         }
         return new CounterState(next, floors == null ? next : editor.version(), sum, invalid);
+    }
+
+    /** Returns the keys of the parts whose entry or floor may differ between two versions. */
+    public static Set<Bytes> changedParts(SortedTree<Siblings> before, SortedTree<Siblings> after) {
+        Set<Bytes> changed = new LinkedHashSet<>(); // keeps the key order, in which lookups are fastest
+        after.changesSince(before).forEachRemaining(change -> changed.add(change.key()));
+        if (changed.remove(FLOORS)) {
+            addKeys(before.get(FLOORS), after.get(FLOORS), changed);
+            addKeys(after.get(FLOORS), before.get(FLOORS), changed);
+        }
+        return changed;
     }
 
     /** Collects the keys of the parts that have a floor in a sibling which the other version lacks. */

@@ -102,9 +102,14 @@ final class LeaveCoordinator {
 
     /** Starts a round, which ends with {@link Effect.LeaveConfirmed} or, at the stop, {@link Effect.HandedOver}. */
     void begin(long maxNanos, Time now) {
-        endRound();
         stores.flushWrites();
-        target = stores.snapshot();
+        begin(stores.snapshot(), maxNanos, now);
+    }
+
+    /** Starts a round that hands over the given operations of each store. */
+    void begin(Map<String, DotSet> operations, long maxNanos, Time now) {
+        endRound();
+        target = operations;
         transferred += leftBehind(target);
         since = now.nanos();
         this.maxNanos = maxNanos;

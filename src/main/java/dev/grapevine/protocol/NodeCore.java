@@ -1,6 +1,7 @@
 package dev.grapevine.protocol;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.crdt.DotSet;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.LinkState;
@@ -244,10 +245,10 @@ public final class NodeCore {
         } else if (input instanceof Input.HandOver handOver) {
             departure.announce();
             lifecycle.enter(Phase.HANDING_OVER);
-            stores.stopWriting(now, out);
+            Map<String, DotSet> target = stores.stopWriting(now, out);
             tailLoss.finish(relays.reachable());
             topics.endPublishing(now, out);
-            departure.begin(handOver.maxNanos(), now);
+            departure.begin(target, handOver.maxNanos(), now);
         } else if (input instanceof Input.Confirm wanted) {
             stores.confirm(wanted, swim.present().keySet(), overlay.isPartial(), now, out);
         } else if (input instanceof Input.ConfirmedWrite confirmed) {

@@ -82,6 +82,43 @@ class OldCounterTest extends StateScenario {
     }
 
     @Test
+    void aResetFreesThePartsOfStoppedMembersWhileTheCounterIsInUse() {
+        startWithParts(0);
+        for (int restart = 0; restart < 12; restart++) {
+            await(counter(restart % 3).add(5));
+            roll(restart % 3);
+        }
+        assertThat(atAll(member -> counter(member).value())).containsOnly(60L);
+        cluster.crash(2); // its directory keeps the parts
+        await(counter(0).reset());
+        for (int second = 0; second < 30; second++) {
+            await(counter(1).add(1));
+            pass(1);
+        }
+        cluster.restart(2);
+        pass(10);
+
+        assertThat(atAll(member -> counter(member).value())).containsOnly(30L);
+        assertThat(atAll(
+                        member -> (int) cluster.node(member).storeStats().get(0).entries()))
+                .as("the floors and one part")
+                .containsOnly(2);
+    }
+
+    @Test
+    void additionsThatAResetHasMissedSurviveTheStopOfTheirWriter() {
+        startWithParts(0);
+        await(counter(2).add(100));
+        pass(1);
+        await(counter(0).reset());
+        await(counter(2).add(1));
+        roll(2);
+        pass(60);
+
+        assertThat(atAll(member -> counter(member).value())).containsOnly(1L);
+    }
+
+    @Test
     void otherMembersSeeAResetThatFitsAnEntryInOneStep() {
         startWithParts(10_000);
         List<Long> seen = new ArrayList<>();

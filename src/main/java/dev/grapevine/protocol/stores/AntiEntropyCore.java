@@ -27,6 +27,7 @@ import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.StoreRegistry.Store;
 import dev.grapevine.protocol.stores.replica.DeadMembers;
+import dev.grapevine.protocol.stores.replica.HorizonTable;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -586,11 +587,19 @@ public final class AntiEntropyCore {
         }
     }
 
-    /** Handles the end of this member's writes, ahead of the last handover. */
-    public void stopWriting(Time now, Effects out) {
+    /**
+     * Handles the end of this member's writes.
+     *
+     * @return the target of the last handover. It omits the seals of counters, whose loss costs only memory
+     */
+    public Map<String, DotSet> stopWriting(Time now, Effects out) {
         flushWrites();
         earlyRemovals.repeat(now, out);
-        horizons.stop(now, out);
+        Map<String, DotSet> target = snapshot();
+        localWriter.sealCounters(now, out);
+        horizons.stop(now, out); // records the last counter of each store, so it must follow the seals
+        target.put(HorizonTable.STORE, DotSet.of(stores.context(HorizonTable.STORE)));
+        return target;
     }
 
     /** Returns whether acknowledged removals are waiting for the initial sync to bring their values. */

@@ -132,6 +132,10 @@ final class LocalWriter {
         }
     }
 
+    void sealCounters(Time now, Effects out) {
+        stores.all().forEach(store -> broadcast(store, store.replica().sealCounter(now, out), now, out));
+    }
+
     /** Makes the writes that other members' operations call for, in the same step, so that readers see no gap. */
     void followUp(@Nullable Store store, Time now, Effects out) {
         if (store != null) {

@@ -88,7 +88,9 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
                 break;
             }
             CounterPart part = CounterLayout.part(entry.getKey(), entry.getValue());
-            if (part != null && entry.getValue().winner().dot().origin().id().equals(origin.id())) {
+            if (part != null
+                    && !CounterLayout.isSealed(entry.getValue())
+                    && entry.getValue().winner().dot().origin().id().equals(origin.id())) {
                 own.add(part);
             }
         }

@@ -5,6 +5,7 @@ import dev.grapevine.clock.Dot;
 import dev.grapevine.clock.HybridClock;
 import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.crdt.CausalContext;
+import dev.grapevine.crdt.CounterLayout;
 import dev.grapevine.crdt.DotMap;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.crdt.KeyChange;
@@ -29,6 +30,7 @@ import dev.grapevine.protocol.step.Time;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -433,6 +435,16 @@ public final class StoreReplica {
         List<Operation> made = remove(sweeper.ofAddedExpiry(added, expiring, now), now, out);
         if (twin != null && !added.perSibling()) {
             made.addAll(remove(sweeper.ofExpiringWinners(twin.shown(), now), now, out));
+        }
+        return made;
+    }
+
+    /** Marks this member's parts of a counter as final, and returns the operations to replicate. */
+    public List<Operation> sealCounter(Time now, Effects out) {
+        List<Operation> made = new ArrayList<>(0);
+        if (shown != null && !dots.used().isEmpty()) {
+            sweeper.forEachOwnPart(
+                    (key, part) -> made.add(Objects.requireNonNull(write(key, CounterLayout.seal(part), now, out))));
         }
         return made;
     }

@@ -3,6 +3,7 @@ package dev.grapevine.protocol.stores.replica;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.clock.Dot;
 import dev.grapevine.crdt.CounterLayout;
+import dev.grapevine.crdt.CounterPart;
 import dev.grapevine.crdt.CounterState;
 import dev.grapevine.crdt.DotMap;
 import dev.grapevine.crdt.Sibling;
@@ -55,6 +56,9 @@ final class StoreSweeper {
     /** The version of a reset counter from which this member last removed its parts. */
     private SortedTree<Siblings> swept = DotMap.NOTHING;
 
+    /** The version of a counter that was last searched for sealed parts. */
+    private SortedTree<Siblings> searched = DotMap.NOTHING;
+
     private long sum;
     private long nextMillis;
     private long abandonedSince = Long.MAX_VALUE;
@@ -71,7 +75,7 @@ final class StoreSweeper {
 
     /**
      * Empties a counter that was reset and has been idle since. Only a part's writer knows that it has not added to it,
-     * so each writer removes its own. The floors are removed last.
+     * so each writer removes its own, unless it has sealed them. The floors are removed last.
      *
      * @param evictUpTo the latest reset time at which the parts of absent writers are removed too
      */
@@ -84,8 +88,9 @@ final class StoreSweeper {
         boolean quiet = entries.sum() == sum;
         sum = entries.sum();
         abandonedSince = Long.MAX_VALUE;
-        List<Removal> removals = new ArrayList<>(0);
-        if (isResetCounter(entries) && quiet) {
+        counter = counter.follow(entries);
+        List<Removal> removals = ofSealedParts();
+        if (counter.isReset() && quiet && removals.isEmpty()) {
             long resetAt = entries.at(0).getValue().winner().stamp().millis();
             boolean abandoned = now.wallMillis() - resetAt >= ABANDONED_MILLIS;
             boolean evict = abandoned && (entries.size() == 1 || resetAt <= evictUpTo);
@@ -103,6 +108,35 @@ final class StoreSweeper {
             swept = entries;
         }
         return removals;
+    }
+
+    /** Finds the sealed parts that a reset has covered, which any member may remove. */
+    private List<Removal> ofSealedParts() {
+        List<Removal> removals = new ArrayList<>(0);
+        SortedTree<Siblings> entries =
+                counter.entries().get(CounterLayout.FLOORS) == null ? DotMap.NOTHING : counter.entries();
+        for (Bytes key : CounterState.changedParts(searched, entries)) {
+            Siblings held = entries.get(key);
+            if (held != null
+                    && CounterLayout.isSealed(held)
+                    && counter.uncovered().get(key) == null) {
+                collect(Map.entry(key, held), removals, sibling -> true);
+            }
+        }
+        searched = entries;
+        return removals;
+    }
+
+    /** Visits this member's parts of a counter, except those that a majority may have evicted behind a partition. */
+    void forEachOwnPart(BiConsumer<Bytes, CounterPart> visitor) {
+        counter = counter.follow(map.entries());
+        counter.entries().iterator(null).forEachRemaining(entry -> {
+            Sibling value = entry.getValue().winner();
+            CounterPart part = writers.isOwn(value.dot().origin()) ? CounterLayout.part(entry.getKey(), value) : null;
+            if (part != null && writers.mayRemove(value)) {
+                visitor.accept(entry.getKey(), part);
+            }
+        });
     }
 
     boolean isResetCounter(SortedTree<Siblings> entries) {
