@@ -83,24 +83,26 @@ class BadLinkWorkerTest {
     @Test
     void aKeyedJobWaitsForTheOnlyOtherMemberWhileThatIsPresent() {
         SimulatedCluster cluster = SimulatedCluster.builder().members(2).seed(1).start();
-        List<String> events = work(cluster, ofSeconds(5));
-        cluster.partition(Set.of(0), Set.of(1));
-        queue(cluster, 0).enqueue("k").subscribe();
-        queue(cluster, 1).enqueue("k").subscribe();
-        cluster.advance(ofSeconds(4));
-        cluster.heal();
-        cluster.advance(ofSeconds(30));
-
-        assertThat(events).containsExactly("start", "end", "start", "end");
+        assertNoOverlapAcrossAShortPartition(cluster, Set.of(0), () -> {
+            queue(cluster, 0).enqueue("k").subscribe();
+            queue(cluster, 1).enqueue("k").subscribe();
+        });
     }
 
     @Test
     void aKeyedJobWithAChosenIdWaitsForAMajority() {
         SimulatedCluster cluster = start(3);
+        assertNoOverlapAcrossAShortPartition(cluster, Set.of(0, 2), () -> {
+            queue(cluster, 1).enqueue("k", JobOptions.defaults().withId("a")).subscribe();
+            queue(cluster, 0).enqueue("k", JobOptions.defaults().withId("b")).subscribe();
+        });
+    }
+
+    private static void assertNoOverlapAcrossAShortPartition(
+            SimulatedCluster cluster, Set<Integer> others, Runnable enqueue) {
         List<String> events = work(cluster, ofSeconds(5));
-        cluster.partition(Set.of(0, 2), Set.of(1));
-        queue(cluster, 1).enqueue("k", JobOptions.defaults().withId("a")).subscribe();
-        queue(cluster, 0).enqueue("k", JobOptions.defaults().withId("b")).subscribe();
+        cluster.partition(others, Set.of(1));
+        enqueue.run();
         cluster.advance(ofSeconds(4));
         cluster.heal();
         cluster.advance(ofSeconds(30));
