@@ -171,7 +171,7 @@ public final class CallCore {
     /** Handles a member that is neither present nor linked. */
     public void memberGone(Origin member) {
         isTouched = true;
-        sessions.end(member);
+        sessions.memberGone(member);
         directory.memberChanged(member);
     }
 

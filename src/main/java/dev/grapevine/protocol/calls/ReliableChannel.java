@@ -207,6 +207,10 @@ final class ReliableChannel {
         return Bytes.wrap(payload);
     }
 
+    boolean isDelivered() {
+        return queue.isEmpty() && unacknowledged.isEmpty();
+    }
+
     long queuedBytes() {
         return queuedBytes;
     }

@@ -54,6 +54,10 @@ final class Session {
         return channel == null;
     }
 
+    boolean hasCalls() {
+        return openCalls > 0 || !executions.isEmpty();
+    }
+
     boolean isCongested() {
         return channel != null && channel.queuedBytes() > CONGESTED_BYTES;
     }

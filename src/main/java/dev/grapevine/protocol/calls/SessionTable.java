@@ -179,8 +179,22 @@ final class SessionTable {
         }
     }
 
+    /** In partial-view mode, a member that has left without a link dials again to finish its calls. */
+    void memberGone(Origin member) {
+        Session session = sessions.get(member);
+        if (session != null
+                && cluster.isPartial()
+                && cluster.hasLeft(member)
+                && (session.hasCalls() || !channelOf(session).isDelivered())) {
+            List.copyOf(session.offers.keySet())
+                    .forEach(name -> listener.received(session, new CallMessage.Offer(name, 0)));
+        } else {
+            end(member);
+        }
+    }
+
     /** Ends the session with a member, if there is one. */
-    void end(Origin member) {
+    private void end(Origin member) {
         hasNewCapacity |= awaited.remove(member) != null;
         Session session = sessions.remove(member);
         if (session != null) {
@@ -308,6 +322,7 @@ final class SessionTable {
         for (int i = 0; i < dirty.size(); i++) {
             Session session = dirty.get(i);
             session.isDirty = false;
+            keepLink(session); // by the next tick, it may have been released as idle
             if (session.isLinked) {
                 boolean wasCongested = session.isCongested();
                 channelOf(session).flush(step.now(), linkOf(session));
@@ -331,6 +346,12 @@ final class SessionTable {
         }
     }
 
+    private void keepLink(Session session) {
+        if (step.now() - session.usedAt < PATIENCE_NANOS) {
+            requestLink(session.peer);
+        }
+    }
+
     void tick() {
         long now = step.now();
         awaited.values().removeIf(step::hasPassed);
@@ -339,12 +360,10 @@ final class SessionTable {
             requestedLinksAt = now;
         }
         for (Session session : List.copyOf(sessions.values())) {
-            if (session.openCalls > 0 || !session.executions.isEmpty()) {
+            if (session.hasCalls()) {
                 session.usedAt = now;
             }
-            if (now - session.usedAt < PATIENCE_NANOS) {
-                requestLink(session.peer);
-            }
+            keepLink(session);
             tick(session, now);
         }
     }
@@ -352,7 +371,8 @@ final class SessionTable {
     private void tick(Session session, long now) {
         ReliableChannel channel = channelOf(session);
         if (!session.isLinked) {
-            if (now - session.unlinkedAt >= RECONNECT_NANOS) {
+            if (now - session.unlinkedAt
+                    >= (cluster.hasLeft(session.peer.origin()) ? PATIENCE_NANOS : RECONNECT_NANOS)) {
                 end(session.peer.origin());
             }
         } else if (channel.isWaiting() && channel.sinceProgress(now) >= UNACKNOWLEDGED_NANOS) {

@@ -161,6 +161,50 @@ class CallSessionTest {
     }
 
     @Test
+    void withPartialViewsACallKeepsItsLinkBeforeTheNextTick() {
+        node.isPartial = true;
+        node.apply(new CallCommand.Serve(1, QUEUE, 1));
+        new ScriptedPeer(node, 2, OFFER).take();
+        ScriptedPeer sender = new ScriptedPeer(node, 3);
+        assertThat(node.wantedLinks).isEmpty();
+
+        node.apply(request(2, Bytes.EMPTY));
+        sender.send(call(1, QUEUE));
+        assertThat(node.wantedLinks).containsExactly(PEER, sender.member);
+    }
+
+    @Test
+    void withPartialViewsASenderThatLeftWithoutALinkStillGetsItsResult() {
+        node.isPartial = true;
+        node.apply(new CallCommand.Serve(1, QUEUE, 1));
+        node.takeEvents();
+        ScriptedPeer peer = new ScriptedPeer(node, 2);
+        peer.send(call(1, QUEUE));
+        node.linkDown(PEER);
+        node.advance(100);
+        node.finish(node.takeExecute(), Status.COMPLETED);
+        node.peersHaveLeft = true;
+        node.remove(PEER);
+        node.advance(1_500);
+
+        node.linkUp(PEER);
+        assertThat(peer.take()).containsExactly(new Reply(1, Status.COMPLETED, 1, Bytes.EMPTY), new Sync());
+    }
+
+    @Test
+    void withPartialViewsAResponderThatLeftWithoutALinkHasTwoSecondsToReturn() {
+        node.isPartial = true;
+        new ScriptedPeer(node, 2, OFFER).take();
+        node.apply(request(1, Bytes.EMPTY));
+        node.peersHaveLeft = true;
+        node.remove(PEER);
+        node.advance(1_950);
+        assertThat(node.takeEvents()).isEmpty();
+        node.advance(CoreDriver.TICK_MILLIS);
+        assertThat(node.takeEvents()).containsExactly(new Failed(1, Cause.RESPONDER_LOST, PEER, Bytes.EMPTY, 0));
+    }
+
+    @Test
     void aSessionStartsOverWhenItsLinkedPeerAcknowledgesNothingForAMinute() {
         new ScriptedPeer(node, 2, OFFER).take();
         node.apply(stream(1, 1));

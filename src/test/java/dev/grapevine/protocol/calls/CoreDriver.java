@@ -35,7 +35,11 @@ final class CoreDriver implements ClusterView {
     final Member self;
     final List<Effect.Rejected> rejections = new ArrayList<>();
 
+    final List<Member> wantedLinks = new ArrayList<>();
+
     boolean peersMoveRequests = true;
+    boolean peersHaveLeft;
+    boolean isPartial;
 
     private final Lifecycle lifecycle = new Lifecycle();
     private final CallCore core;
@@ -66,7 +70,7 @@ final class CoreDriver implements ClusterView {
 
     @Override
     public boolean hasLeft(Origin member) {
-        return false;
+        return peersHaveLeft;
     }
 
     private void record(Effect effect) {
@@ -74,6 +78,8 @@ final class CoreDriver implements ClusterView {
             segments.computeIfAbsent(send.to(), to -> new ArrayList<>()).add((CallSegment) send.frame());
         } else if (effect instanceof Effect.Calls calls) {
             events.addAll(calls.events());
+        } else if (effect instanceof Effect.LinkWanted wanted) {
+            wantedLinks.add(wanted.member());
         } else {
             rejections.add((Effect.Rejected) effect);
         }
@@ -153,7 +159,7 @@ final class CoreDriver implements ClusterView {
 
     @Override
     public boolean isPartial() {
-        return false;
+        return isPartial;
     }
 
     @Override
