@@ -862,8 +862,8 @@ public final class NodeCore {
         }
 
         @Override
-        public boolean movesRequests(Origin peer) {
-            return capabilities.supports(peer, Capability.MOVING_REQUESTS);
+        public boolean supports(Origin peer, Capability capability) {
+            return capabilities.supports(peer, capability);
         }
     }
 }

@@ -8,7 +8,9 @@ import dev.grapevine.protocol.frame.CallMessage.GrantEnd;
 import dev.grapevine.protocol.frame.CallMessage.More;
 import dev.grapevine.protocol.frame.CallMessage.Offer;
 import dev.grapevine.protocol.frame.CallMessage.Part;
+import dev.grapevine.protocol.frame.CallMessage.Poll;
 import dev.grapevine.protocol.frame.CallMessage.Reply;
+import dev.grapevine.protocol.frame.CallMessage.Resend;
 import dev.grapevine.protocol.frame.CallMessage.Status;
 import dev.grapevine.protocol.frame.CallMessage.Sync;
 import dev.grapevine.protocol.frame.CallMessage.Synced;
@@ -35,6 +37,8 @@ final class CallWire {
     private static final int GRANT_END = 9;
     private static final int WAITING = 10;
     private static final int WITHDRAW = 11;
+    private static final int POLL = 12;
+    private static final int RESEND = 13;
 
     /** A type and a length. */
     private static final int MIN_MESSAGE_BYTES = 4;
@@ -93,6 +97,12 @@ final class CallWire {
             return block;
         } else if (message instanceof Withdraw withdraw) {
             return openWithId(out, WITHDRAW, withdraw.id());
+        } else if (message instanceof Poll poll) {
+            int block = openWithId(out, POLL, poll.round());
+            out.writeVarint(poll.sent(), "sent");
+            return block;
+        } else if (message instanceof Resend resend) {
+            return openWithId(out, RESEND, resend.round());
         }
         return out.open(message instanceof Sync ? SYNC : SYNCED);
     }
@@ -182,6 +192,8 @@ final class CallWire {
             case GRANT_END -> new GrantEnd(readName(in), in.readBoolean("has more"));
             case WAITING -> new Waiting(in.readVarint("id"), in.readBoolean("is waiting"));
             case WITHDRAW -> new Withdraw(in.readVarint("id"));
+            case POLL -> new Poll(in.readVarint("round"), in.readVarint("sent"));
+            case RESEND -> new Resend(in.readVarint("round"));
             default -> null;
         };
     }

@@ -146,6 +146,8 @@ class FrameCodecTest {
                 new CallMessage.More(most, CallMessage.MAX_DEMAND),
                 new CallMessage.Waiting(most, true),
                 new CallMessage.Withdraw(most),
+                new CallMessage.Poll(most, most),
+                new CallMessage.Resend(most),
                 new CallMessage.Grant(name, Integer.MAX_VALUE),
                 new CallMessage.GrantEnd(name, true))) {
             CallSegment segment = new CallSegment(most, most, most, most, List.of(message));

@@ -156,6 +156,9 @@ class GoldenFramesTest {
     private static final List<CallMessage> MOVING_MESSAGES =
             List.of(new CallMessage.Waiting(300, true), new CallMessage.Withdraw(300));
 
+    private static final List<CallMessage> POLL_MESSAGES =
+            List.of(new CallMessage.Poll(3, 300), new CallMessage.Resend(3));
+
     private final FrameCodec codec = new FrameCodec();
 
     @TestFactory
@@ -199,7 +202,7 @@ class GoldenFramesTest {
 
     @Test
     void everyTypeOfCallMessageIsInAFile() {
-        assertThat(Stream.concat(CALL_MESSAGES.stream(), MOVING_MESSAGES.stream()))
+        assertThat(Stream.of(CALL_MESSAGES, MOVING_MESSAGES, POLL_MESSAGES).flatMap(List::stream))
                 .extracting(Object::getClass)
                 .hasSameElementsAs(FrameTypes.callMessages());
     }
@@ -218,6 +221,7 @@ class GoldenFramesTest {
         Map<String, List<Frame>> frames = new TreeMap<>();
         frames.put("empty", List.of());
         frames.put("call-segment-moving-requests", List.of(new CallSegment(1, 2, 3, 4, MOVING_MESSAGES)));
+        frames.put("call-segment-polls", List.of(new CallSegment(1, 2, 0, 4, POLL_MESSAGES)));
         for (Frame frame : List.<Frame>of(
                 new Ping(-2, B, RUMORS),
                 new Ack(0x0102030405060708L, List.of()),

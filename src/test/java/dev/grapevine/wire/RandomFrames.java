@@ -166,7 +166,7 @@ final class RandomFrames {
         int count = (int) number() & Integer.MAX_VALUE;
         int demand = random.nextInt(CallMessage.MAX_DEMAND + 1);
         CallMessage.Status[] statuses = CallMessage.Status.values();
-        return switch (random.nextInt(11)) {
+        return switch (random.nextInt(13)) {
             case 0 -> new CallMessage.Offer(name, count);
             case 1 -> new CallMessage.Sync();
             case 2 -> new CallMessage.Synced();
@@ -178,6 +178,8 @@ final class RandomFrames {
             case 7 -> new CallMessage.Grant(name, count);
             case 8 -> new CallMessage.Waiting(number(), random.nextBoolean());
             case 9 -> new CallMessage.Withdraw(number());
+            case 10 -> new CallMessage.Poll(number(), number());
+            case 11 -> new CallMessage.Resend(number());
             default -> new CallMessage.GrantEnd(name, random.nextBoolean());
         };
     }

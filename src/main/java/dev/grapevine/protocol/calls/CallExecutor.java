@@ -11,6 +11,7 @@ import dev.grapevine.protocol.frame.CallMessage.Status;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.RejectReason;
 import java.util.HashMap;
@@ -173,7 +174,7 @@ final class CallExecutor {
         } else if (handler.admit(session)) {
             Execution execution = new Execution(++lastExecution, handler, session, call, step.now());
             session.executions.put(call.id(), execution);
-            if (handler.canStart(session)) {
+            if (handler.canStart(session, call.isStream())) {
                 start(execution);
             } else {
                 handler.enqueue(execution);
@@ -372,7 +373,7 @@ final class CallExecutor {
 
     private void reportWaiting(Execution request) {
         Session caller = Objects.requireNonNull(request.session);
-        if (caller.isLocal() || cluster.movesRequests(caller.peer.origin())) {
+        if (caller.isLocal() || cluster.supports(caller.peer.origin(), Capability.MOVING_REQUESTS)) {
             request.isReported = true;
             sessions.send(caller, new CallMessage.Waiting(request.call.id(), true));
         }

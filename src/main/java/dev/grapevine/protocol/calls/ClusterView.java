@@ -3,6 +3,7 @@ package dev.grapevine.protocol.calls;
 import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Lifecycle;
 import java.util.Map;
 
@@ -28,6 +29,5 @@ public interface ClusterView {
 
     LinkState linkState(Origin peer);
 
-    /** Returns whether a linked peer can move its waiting requests to another responder. */
-    boolean movesRequests(Origin peer);
+    boolean supports(Origin peer, Capability capability);
 }

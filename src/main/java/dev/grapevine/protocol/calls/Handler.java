@@ -122,7 +122,7 @@ final class Handler {
         Iterator<Execution> each = newestFirstLeft(now) > 0 ? waiting.descendingIterator() : waiting.iterator();
         while (running < concurrency && each.hasNext()) {
             Execution execution = each.next();
-            if (execution.session == null || !execution.session.isCongested()) {
+            if (execution.session == null || !execution.session.isCongested(execution.call.isStream())) {
                 each.remove();
                 waitingBytes -= HeaderedBytes.size(execution.call.payload());
                 starter.accept(execution);
@@ -146,8 +146,8 @@ final class Handler {
     }
 
     /** Returns whether a call can be handed to the runtime without waiting here. */
-    boolean canStart(Session sender) {
-        return name.isQueue() || (running < concurrency && waiting.isEmpty() && !sender.isCongested());
+    boolean canStart(Session sender, boolean isStream) {
+        return name.isQueue() || (running < concurrency && waiting.isEmpty() && !sender.isCongested(isStream));
     }
 
     void started(Execution execution) {

@@ -3,7 +3,8 @@ package dev.grapevine.protocol.calls;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallMessage.Carrier;
-import dev.grapevine.protocol.frame.CallMessage.Part;
+import dev.grapevine.protocol.frame.CallMessage.Poll;
+import dev.grapevine.protocol.frame.CallMessage.Resend;
 import dev.grapevine.protocol.frame.CallSegment;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -12,37 +13,41 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers messages to one peer in order and exactly once, by go-back-N retransmission. A link alone does not: frames
- * are lost or reordered when it is replaced or its outbox overflows.
+ * Delivers messages to one peer exactly once, by go-back-N retransmission. A link alone does not: frames are lost or
+ * reordered when it is replaced or its outbox overflows. A late acknowledgement more often means a slow link, so the
+ * peer is polled first, like in HDLC's checkpoint recovery.
  */
 final class ReliableChannel {
 
-    /** The limit for unacknowledged bytes, a quarter of what an outbox holds. */
-    private static final long WINDOW_BYTES = 1 << 20;
+    /** The highest limit for unacknowledged bytes, a quarter of what an outbox holds. */
+    private static final long MAX_WINDOW_BYTES = 1 << 20;
+
+    private static final long MIN_WINDOW_BYTES = 128 << 10;
+
+    /** Nothing overtakes what was sent, so the window shrinks while acknowledgements take longer than this. */
+    private static final long TARGET_NANOS = 750_000_000L;
 
     /** The received bytes after which an acknowledgement does not wait for a tick or for a message to carry it. */
-    private static final long ACK_BYTES = WINDOW_BYTES / 4;
+    private static final long ACK_BYTES = MAX_WINDOW_BYTES / 4;
 
     private static final int MIN_SEGMENT_BYTES = 1 << 10;
     private static final int MAX_SEGMENT_BYTES = 48 << 10;
 
-    /** Leaves room in a segment for the other fields of a message. */
-    private static final int HEADER_BYTES = 512;
-
     private static final long MIN_RETRANSMIT_NANOS = 1_000_000_000L;
     private static final long MAX_RETRANSMIT_NANOS = 4_000_000_000L;
+
+    private record InFlight(CallSegment segment, long sentAt) {}
 
     /** This side's number for the session. */
     final long localNumber;
 
     private final int maxPayloadBytes;
-    private final int segmentBytes;
-    private final ArrayDeque<CallMessage> queue = new ArrayDeque<>();
-    private final ArrayDeque<CallSegment> unacknowledged = new ArrayDeque<>();
+    private final SendQueue queue;
+    private final ArrayDeque<InFlight> unacknowledged = new ArrayDeque<>();
     private final List<Bytes> parts = new ArrayList<>();
 
     private long remoteNumber;
-    private long queuedBytes;
+    private long windowBytes = ACK_BYTES;
     private long unacknowledgedBytes;
     private long sent;
     private long received;
@@ -50,6 +55,9 @@ final class ReliableChannel {
 
     /** The bytes received since the last acknowledgement. */
     private long owedBytes;
+
+    /** The number of retransmissions, each of which makes the answers to earlier polls obsolete. */
+    private long round;
 
     private long progressAt;
     private long retransmitAt;
@@ -60,7 +68,7 @@ final class ReliableChannel {
         // The description of a failure may exceed a very small payload limit.
         this.maxPayloadBytes = Math.max(maxPayloadBytes, 2 * MIN_SEGMENT_BYTES);
         // Links accept frames of twice the payload limit, or twice the largest segment.
-        this.segmentBytes = Math.max(MIN_SEGMENT_BYTES, Math.min(maxPayloadBytes, MAX_SEGMENT_BYTES));
+        this.queue = new SendQueue(Math.max(MIN_SEGMENT_BYTES, Math.min(maxPayloadBytes, MAX_SEGMENT_BYTES)));
         progress(now);
     }
 
@@ -74,50 +82,23 @@ final class ReliableChannel {
     }
 
     void enqueue(CallMessage message) {
-        int partLength = segmentBytes - HEADER_BYTES;
-        if (message instanceof Carrier carrier && carrier.payload().length() > partLength) {
-            Bytes payload = carrier.payload();
-            int at = 0;
-            for (; payload.length() - at > partLength; at += partLength) {
-                append(new Part(payload.slice(at, partLength)));
-            }
-            append(carrier.withPayload(payload.slice(at, payload.length() - at)));
-        } else {
-            append(message);
-        }
-    }
-
-    private void append(CallMessage message) {
         queue.add(message);
-        queuedBytes += message.size();
     }
 
     /** Sends the queued messages that fit the window, or else an acknowledgement if much has been received. */
     void flush(long now, Consumer<CallSegment> link) {
-        while (!queue.isEmpty() && unacknowledgedBytes < WINDOW_BYTES) {
+        while (!queue.isEmpty() && unacknowledgedBytes < windowBytes) {
             if (unacknowledged.isEmpty()) {
                 progress(now);
             }
-            CallSegment segment = segment(++sent, nextBatch());
-            unacknowledged.add(segment);
+            CallSegment segment = segment(++sent, queue.nextBatch());
+            unacknowledged.add(new InFlight(segment, now));
             unacknowledgedBytes += segment.size();
             link.accept(segment);
         }
         if (owedBytes >= ACK_BYTES) {
             acknowledge(link);
         }
-    }
-
-    private List<CallMessage> nextBatch() {
-        List<CallMessage> batch = new ArrayList<>(Math.min(queue.size(), 256));
-        int bytes = 0;
-        do {
-            CallMessage message = queue.remove();
-            bytes += message.size();
-            batch.add(message);
-        } while (!queue.isEmpty() && bytes + queue.element().size() <= segmentBytes);
-        queuedBytes -= bytes;
-        return batch;
     }
 
     private CallSegment segment(long sequence, List<CallMessage> messages) {
@@ -132,17 +113,23 @@ final class ReliableChannel {
 
     /** Sends everything again that the peer has not acknowledged, including the handshake. */
     void retransmit(long now, Consumer<CallSegment> link) {
+        round++;
         retransmitAt = now + retransmitNanos;
         if (remoteNumber == 0) {
             acknowledge(link);
         }
-        unacknowledged.forEach(segment -> link.accept(segment(segment.sequence(), segment.messages())));
+        unacknowledged.forEach(each -> link.accept(segment(each.segment.sequence(), each.segment.messages())));
     }
 
-    void tick(long now, Consumer<CallSegment> link) {
+    void tick(long now, boolean answersPolls, Consumer<CallSegment> link) {
         if (isWaiting() && now - retransmitAt >= 0) {
             retransmitNanos = Math.min(2 * retransmitNanos, MAX_RETRANSMIT_NANOS);
-            retransmit(now, link);
+            if (answersPolls && remoteNumber != 0) {
+                retransmitAt = now + retransmitNanos;
+                link.accept(segment(0, List.of(new Poll(round, sent))));
+            } else {
+                retransmit(now, link);
+            }
         } else if (owedBytes > 0) {
             acknowledge(link);
         }
@@ -154,12 +141,22 @@ final class ReliableChannel {
     }
 
     /** Applies the acknowledgement of a segment, and returns whether its messages are the next in order. */
-    boolean accept(CallSegment segment, long now) {
-        while (!unacknowledged.isEmpty() && unacknowledged.element().sequence() <= segment.acknowledged()) {
-            unacknowledgedBytes -= unacknowledged.remove().size();
+    boolean accept(CallSegment segment, long now, Consumer<CallSegment> link) {
+        while (!unacknowledged.isEmpty() && unacknowledged.element().segment.sequence() <= segment.acknowledged()) {
+            InFlight arrived = unacknowledged.remove();
+            int size = arrived.segment.size();
+            unacknowledgedBytes -= size;
+            if (now - arrived.sentAt > TARGET_NANOS) {
+                windowBytes = Math.max(MIN_WINDOW_BYTES, windowBytes - size / 2);
+            } else if (!queue.isEmpty()) {
+                windowBytes = Math.min(MAX_WINDOW_BYTES, windowBytes + size);
+            }
             progress(now);
         }
         if (segment.sequence() == 0) {
+            if (!segment.messages().isEmpty()) {
+                recover(segment.messages().get(0), now, link);
+            }
             return false;
         }
         owedBytes += segment.size();
@@ -168,6 +165,14 @@ final class ReliableChannel {
         }
         received++;
         return true;
+    }
+
+    private void recover(CallMessage message, long now, Consumer<CallSegment> link) {
+        if (message instanceof Poll poll) {
+            link.accept(segment(0, received < poll.sent() ? List.of(new Resend(poll.round())) : List.of()));
+        } else if (message instanceof Resend resend && resend.round() == round) {
+            retransmit(now, link);
+        }
     }
 
     private void progress(long now) {
@@ -211,8 +216,8 @@ final class ReliableChannel {
         return queue.isEmpty() && unacknowledged.isEmpty();
     }
 
-    long queuedBytes() {
-        return queuedBytes;
+    long queuedBytes(boolean withStreams) {
+        return queue.bytes(withStreams);
     }
 
     /** Returns whether the peer has yet to answer the handshake or to acknowledge a segment. */

@@ -59,7 +59,12 @@ final class Session {
     }
 
     boolean isCongested() {
-        return channel != null && channel.queuedBytes() > CONGESTED_BYTES;
+        return isCongested(false);
+    }
+
+    /** The replies of streams are bounded by their demand, so they hold up only further streams. */
+    boolean isCongested(boolean forStreams) {
+        return channel != null && channel.queuedBytes(forStreams) > CONGESTED_BYTES;
     }
 
     boolean acceptsCalls() {

@@ -6,6 +6,7 @@ import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallMessage.Carrier;
 import dev.grapevine.protocol.frame.CallSegment;
 import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.RejectReason;
 import java.util.ArrayDeque;
@@ -221,7 +222,7 @@ final class SessionTable {
         }
         hasNewCapacity |= !session.isConfirmed;
         session.isConfirmed = true;
-        if (channel.accept(segment, step.now())) {
+        if (channel.accept(segment, step.now(), linkOf(session))) {
             for (int i = 0; i < segment.messages().size(); i++) {
                 deliver(session, channel, segment.messages().get(i));
             }
@@ -324,7 +325,7 @@ final class SessionTable {
             session.isDirty = false;
             keepLink(session); // by the next tick, it may have been released as idle
             if (session.isLinked) {
-                boolean wasCongested = session.isCongested();
+                boolean wasCongested = session.isCongested(true);
                 channelOf(session).flush(step.now(), linkOf(session));
                 hasNewCapacity |= wasCongested && !session.isCongested();
             }
@@ -379,7 +380,7 @@ final class SessionTable {
             end(session.peer.origin());
             open(session.peer);
         } else {
-            channel.tick(now, linkOf(session));
+            channel.tick(now, cluster.supports(session.peer.origin(), Capability.FAILOVER), linkOf(session));
         }
     }
 

@@ -35,6 +35,17 @@ public sealed interface CallMessage {
     /** Confirms a {@link Sync}. No later call relies on an offer that was withdrawn before it. */
     record Synced() implements CallMessage {}
 
+    /**
+     * Asks whether segments were lost. Like its answer, it travels alone in a segment without a number.
+     *
+     * @param round how often the sender has retransmitted
+     * @param sent the number of the last segment before the poll
+     */
+    record Poll(long round, long sent) implements CallMessage {}
+
+    /** Answers a {@link Poll} that has arrived without all the segments before it. */
+    record Resend(long round) implements CallMessage {}
+
     /** The next bytes of the payload of the following {@link Carrier}. */
     record Part(Bytes bytes) implements CallMessage {
         @Override

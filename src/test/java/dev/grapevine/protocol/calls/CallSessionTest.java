@@ -16,7 +16,9 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.frame.CallMessage.Call;
 import dev.grapevine.protocol.frame.CallMessage.Offer;
 import dev.grapevine.protocol.frame.CallMessage.Part;
+import dev.grapevine.protocol.frame.CallMessage.Poll;
 import dev.grapevine.protocol.frame.CallMessage.Reply;
+import dev.grapevine.protocol.frame.CallMessage.Resend;
 import dev.grapevine.protocol.frame.CallMessage.Status;
 import dev.grapevine.protocol.frame.CallMessage.Sync;
 import dev.grapevine.protocol.frame.CallMessage.Synced;
@@ -28,6 +30,7 @@ import dev.grapevine.protocol.step.CallEvent.Completed;
 import dev.grapevine.protocol.step.CallEvent.Execute;
 import dev.grapevine.protocol.step.CallEvent.Failed;
 import dev.grapevine.protocol.step.CallEvent.Replied;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -69,7 +72,8 @@ class CallSessionTest {
     }
 
     @Test
-    void aSegmentIsRetransmittedAfterOneTwoAndThenEveryFourSecondsUntilItIsAcknowledged() {
+    void aSegmentForAnOlderPeerIsRetransmittedAfterOneTwoAndThenEveryFourSeconds() {
+        node.peersAnswerPolls = false;
         ScriptedPeer peer = new ScriptedPeer(node, 2, OFFER);
         node.apply(request(1, Bytes.EMPTY));
         List<CallSegment> first = node.takeSegments(PEER);
@@ -107,13 +111,54 @@ class CallSessionTest {
     }
 
     @Test
-    void aboutOneMebibyteIsUnacknowledgedAndEachAcknowledgementMovesTheWindow() {
+    void aSegmentIsRetransmittedOnlyOnceAPollHasShownItsLoss() {
+        new ScriptedPeer(node, 2, OFFER).take();
+        node.apply(request(1, Bytes.EMPTY));
+        CallSegment first = node.takeSegments(PEER).get(0);
+        node.advance(3_000);
+        Poll poll = new Poll(0, first.sequence());
+        assertThat(node.takeSegments(PEER))
+                .flatExtracting(CallSegment::messages)
+                .containsExactly(poll, poll);
+
+        CallSegment answer = new CallSegment(1, 1, 0, 0, List.of(new Resend(0)));
+        node.receive(PEER, answer);
+        node.receive(PEER, answer);
+        assertThat(node.takeSegments(PEER)).containsExactly(first);
+    }
+
+    @Test
+    void aPollIsAnsweredWithResendOnlyIfASegmentIsMissing() {
+        new ScriptedPeer(node, 2).take();
+        node.receive(PEER, new CallSegment(1, 1, 0, 0, List.of(new Poll(5, 2))));
+        node.receive(PEER, new CallSegment(1, 1, 0, 0, List.of(new Poll(5, 3))));
+        assertThat(node.takeSegments(PEER))
+                .extracting(CallSegment::messages)
+                .containsExactly(List.of(), List.of(new Resend(5)));
+    }
+
+    @Test
+    void theWindowGrowsToOneMebibyteAndShrinksWhileAcknowledgementsAreLate() {
+        ScriptedPeer peer = new ScriptedPeer(node, 2, OFFER);
+        Bytes large = Bytes.wrap(new byte[MAX_PAYLOAD]);
+        node.apply(request(1, large), request(2, large), request(3, large));
+        List<Integer> sizes = new ArrayList<>();
+        for (int millis : new int[] {0, 0, 0, 800, 800, 800, 800, 800}) {
+            List<CallSegment> window = node.takeSegments(PEER);
+            sizes.add(Math.round(window.stream().mapToInt(CallSegment::size).sum() / (128f * 1024)));
+            node.advance(millis);
+            peer.acknowledge(window.get(window.size() - 1).sequence());
+        }
+        assertThat(sizes).as("in units of 128 KiB").containsExactly(2, 4, 8, 8, 4, 2, 1, 1);
+    }
+
+    @Test
+    void aPartialAcknowledgementMovesTheWindowAndWidensItByAsMuch() {
         ScriptedPeer peer = new ScriptedPeer(node, 2, OFFER);
         node.apply(request(1, Bytes.wrap(new byte[MAX_PAYLOAD])));
         List<CallSegment> window = node.takeSegments(PEER);
-        assertThat(window.stream().mapToInt(CallSegment::size).sum()).isBetween(1 << 20, (1 << 20) + (48 << 10));
 
-        peer.acknowledge(window.get(1).sequence());
+        peer.acknowledge(window.get(0).sequence());
         long last = window.get(window.size() - 1).sequence();
         assertThat(node.takeSegments(PEER)).extracting(CallSegment::sequence).containsExactly(last + 1, last + 2);
     }

@@ -15,6 +15,7 @@ import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallCommand.Emit;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.CallEvent.Execute;
+import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Phase;
@@ -38,6 +39,7 @@ final class CoreDriver implements ClusterView {
     final List<Member> wantedLinks = new ArrayList<>();
 
     boolean peersMoveRequests = true;
+    boolean peersAnswerPolls = true;
     boolean peersHaveLeft;
     boolean isPartial;
 
@@ -168,8 +170,8 @@ final class CoreDriver implements ClusterView {
     }
 
     @Override
-    public boolean movesRequests(Origin peer) {
-        return peersMoveRequests;
+    public boolean supports(Origin peer, Capability capability) {
+        return capability == Capability.FAILOVER ? peersAnswerPolls : peersMoveRequests;
     }
 
     @Override
