@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import reactor.core.publisher.Flux;
@@ -36,6 +37,35 @@ class BadLinkRequestTest {
 
     private static Service<byte[], byte[]> service(SimulatedCluster cluster, int member, String name) {
         return cluster.node(member).service(name, Codecs.byteArray(), Codecs.byteArray());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 3", "2, 9", "3, 6", "3, 8", "3, 25", "5, 9"})
+    void requestsQueuedDuringAPauseOfTheCallerSucceed(int members, int seconds) {
+        SimulatedCluster cluster = start(members);
+        List<byte[]> replies = new ArrayList<>();
+        cluster.stall(1, ofSeconds(seconds));
+        for (int i = 0; i < 10 * seconds; i++) {
+            service(cluster, 1, "echo").request(SMALL).subscribe(replies::add, errors::add);
+            cluster.advance(ofMillis(100));
+        }
+        cluster.advance(ofSeconds(3));
+
+        assertThat(errors).isEmpty();
+        assertThat(replies).hasSize(10 * seconds);
+    }
+
+    @Test
+    void aCallThatIsLostInAPauseOfTheCallerNamesThePause() {
+        SimulatedCluster cluster = start(3);
+        service(cluster, 0, "watch").serve(request -> Flux.never()).subscribe();
+        cluster.advance(ofSeconds(1));
+        service(cluster, 1, "watch").stream(SMALL).subscribe(value -> {}, errors::add);
+        cluster.advance(ofSeconds(1));
+        cluster.stall(1, ofSeconds(9));
+        cluster.advance(ofSeconds(12));
+
+        assertThat(errors).singleElement().asString().contains("this node was paused for 90");
     }
 
     @ParameterizedTest

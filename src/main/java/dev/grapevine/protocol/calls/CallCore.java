@@ -79,7 +79,10 @@ public final class CallCore {
     }
 
     public void begin(Time now) {
-        step.begin(now);
+        if (step.begin(now, sessions.hasSessions())) {
+            isTouched = true;
+            sessions.reconfirm();
+        }
     }
 
     public void apply(List<CallCommand> commands) {

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.calls;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
@@ -11,16 +12,39 @@ import java.util.List;
 /** The time and the outputs of the current step, shared by the parts of the {@link CallCore}. */
 final class CallStep {
 
+    /** Twice the longest time between the ticks of an idle member. */
+    private static final long PAUSE_NANOS = 2_000_000_000L;
+
+    /** How long after a pause a lost session is attributed to it. */
+    private static final long AFTERMATH_NANOS = 5_000_000_000L;
+
     private final Effects out;
     private List<CallEvent> events = new ArrayList<>();
     private long now;
+    private long pauseNanos;
+    private long resumedAt;
 
     CallStep(Effects out) {
         this.out = out;
     }
 
-    void begin(Time time) {
+    /** Returns whether this member was paused since the previous step, which matters only while it has sessions. */
+    boolean begin(Time time, boolean hasSessions) {
+        long gap = time.nanos() - now;
         now = time.nanos();
+        boolean wasPaused = hasSessions && gap > PAUSE_NANOS;
+        if (wasPaused) {
+            pauseNanos = gap;
+            resumedAt = now;
+        }
+        return wasPaused;
+    }
+
+    /** Returns the length of a pause that has just ended, as the detail of a failure; otherwise empty. */
+    Bytes recentPause() {
+        return pauseNanos == 0 || hasPassed(resumedAt + AFTERMATH_NANOS)
+                ? Bytes.EMPTY
+                : Bytes.utf8(pauseNanos / 1_000_000 + " ms");
     }
 
     long now() {

@@ -294,7 +294,7 @@ final class JobDispatcher {
         if (session.openCalls > 0) {
             for (OpenJob job : List.copyOf(open.values())) {
                 if (job.worker != null && job.worker.session == session) {
-                    failed(job, job.worker, hasLeft ? Cause.ABANDONED : Cause.RESPONDER_LOST, Bytes.EMPTY);
+                    failed(job, job.worker, hasLeft ? Cause.ABANDONED : Cause.RESPONDER_LOST, step.recentPause());
                 }
             }
         }

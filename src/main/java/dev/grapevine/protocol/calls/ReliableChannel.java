@@ -77,6 +77,10 @@ final class ReliableChannel {
         return remoteNumber;
     }
 
+    long nextSequence() {
+        return sent + 1;
+    }
+
     void establish(long number) {
         remoteNumber = number;
     }

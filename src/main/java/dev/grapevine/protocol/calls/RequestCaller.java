@@ -293,7 +293,7 @@ final class RequestCaller {
     void sessionEnded(Session session) {
         if (session.openCalls > 0) {
             select(call -> call.responder != null && call.responder.session == session)
-                    .forEach(call -> fail(call, Cause.RESPONDER_LOST, Bytes.EMPTY));
+                    .forEach(call -> fail(call, Cause.RESPONDER_LOST, step.recentPause()));
         }
     }
 

@@ -32,6 +32,9 @@ final class Session {
     /** Whether the peer has answered on the current link, which shows that it still has this session. */
     boolean isConfirmed;
 
+    /** The segment that this answer must acknowledge, since what arrives after a pause may be old. */
+    long confirmingSequence;
+
     /** Whether the peer's offers have arrived since the link came up. */
     boolean isIntroduced;
 

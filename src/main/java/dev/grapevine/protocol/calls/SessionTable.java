@@ -150,6 +150,17 @@ final class SessionTable {
         }
     }
 
+    /** After a pause, new calls wait for each peer to answer. It may have declared this member dead and ended their session. */
+    void reconfirm() {
+        for (Session session : sessions.values()) {
+            if (session.isConfirmed) {
+                session.isConfirmed = false;
+                session.confirmingSequence = channelOf(session).nextSequence();
+                sync(session);
+            }
+        }
+    }
+
     private void open(Member peer) {
         if (!sessions.containsKey(peer.origin())) {
             Session session = create(peer, ++lastNumber);
@@ -220,8 +231,10 @@ final class SessionTable {
             step.reject(RejectReason.INVALID_RANGE, session, "acknowledgement of a call segment that was not sent");
             return;
         }
-        hasNewCapacity |= !session.isConfirmed;
-        session.isConfirmed = true;
+        if (!session.isConfirmed && segment.acknowledged() >= session.confirmingSequence) {
+            hasNewCapacity = true;
+            session.isConfirmed = true;
+        }
         if (channel.accept(segment, step.now(), linkOf(session))) {
             for (int i = 0; i < segment.messages().size(); i++) {
                 deliver(session, channel, segment.messages().get(i));

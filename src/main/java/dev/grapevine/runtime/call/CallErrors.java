@@ -87,7 +87,7 @@ final class CallErrors {
                                 + (name.isQueue() ? "QueueOptions" : "CallOptions") + ".withTimeout)",
                         responder);
             case RESPONDER_LOST ->
-                new OutcomeUnknownException(call + " has no result: that member is gone or unreachable", responder);
+                new OutcomeUnknownException(call + " has no result: " + describeLoss(failed), responder);
             case ABANDONED ->
                 new OutcomeUnknownException(call + " was cancelled there, because its handler stopped", responder);
             case STOPPED, CANCELLED ->
@@ -95,6 +95,13 @@ final class CallErrors {
             case OVERLOADED, NO_RESPONDER, UNREACHABLE ->
                 new NoResponderException(call + " was not started, because that responder is at its concurrency limit");
         };
+    }
+
+    private static String describeLoss(CallEvent.Failed failed) {
+        return failed.detail().length() == 0
+                ? "that member is gone or unreachable"
+                : "contact was lost after this node was paused for "
+                        + failed.detail().utf8();
     }
 
     private static RuntimeException unsent(CallEvent.Failed failed, CallName name, @Nullable MemberId addressee) {

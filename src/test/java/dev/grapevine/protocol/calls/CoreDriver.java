@@ -122,6 +122,8 @@ final class CoreDriver implements ClusterView {
             now += TICK_MILLIS * 1_000_000L;
             if (!isAtRest()) {
                 step(CallCore::tick);
+            } else {
+                core.begin(new Time(now, 0)); // a member without steps is paused
             }
         }
     }
