@@ -127,6 +127,26 @@ class BadLinkWorkerTest {
         assertThat(events).containsExactly("start", "end", "start", "end");
     }
 
+    @Test
+    void aJobSentToAMemberThatLosesLargePacketsReleasesItsKeyOnTheNextConnections() {
+        Seeds.run("BadLinkWorkerTest", TestScale.size(3, 20), seed -> {
+            SimulatedCluster cluster = start(seed);
+            List<String> events = work(cluster, ofMillis(10));
+            cluster.faults().mtuBlackHole(1);
+            Flux.interval(ofMillis(20), cluster.scheduler())
+                    .concatMap(tick ->
+                            cluster.node(0).map("feed", Codecs.byteArray()).put("k", new byte[2_000]))
+                    .subscribe();
+            cluster.advance(ofMillis(50));
+            for (int job = 0; job < cluster.size(); job++) {
+                queue(cluster, 0).send("k").subscribe();
+            }
+            cluster.advance(ofSeconds(5));
+
+            assertThat(String.join("", events)).isEqualTo("startend".repeat(cluster.size()));
+        });
+    }
+
     private static List<String> work(SimulatedCluster cluster, Duration length) {
         List<String> events = new ArrayList<>();
         for (int member = 0; member < cluster.size(); member++) {

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.calls;
 
+import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallMessage;
@@ -56,6 +57,9 @@ final class SessionTable {
 
     /** The interval between requests for the same link, which is half the shortest idle timeout of a link. */
     private static final long LINK_REQUEST_NANOS = 500_000_000L;
+
+    /** Fits a packet on a path that drops large ones. */
+    private static final int URGENT_BYTES = 1_000;
 
     final Session local;
 
@@ -141,12 +145,23 @@ final class SessionTable {
         Session session = sessions.get(peer.origin());
         if (session != null && session.channel != null) {
             session.isLinked = true;
-            session.channel.retransmit(step.now(), linkOf(session));
+            resume(session);
             if (session.channel.remoteNumber() != 0) {
                 sync(session);
             }
         } else if (isActive) {
             open(peer);
+        }
+    }
+
+    /** The oldest segments precede the backlog, which may stall the new connection too while a job holds its key. */
+    private void resume(Session session) {
+        List<CallSegment> segments = new ArrayList<>();
+        channelOf(session).retransmit(step.now(), segments::add);
+        int left = cluster.linkState(session.peer.origin()) == LinkState.HEALTHY ? 0 : URGENT_BYTES;
+        for (CallSegment segment : segments) {
+            left -= segment.size();
+            step.add(new Effect.Send(session.peer.origin(), left >= 0 ? Lane.CONTROL : Lane.DATA, segment));
         }
     }
 
