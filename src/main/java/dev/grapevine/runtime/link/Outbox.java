@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.link;
 
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
+import dev.grapevine.protocol.frame.CallSegment;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Relayed;
@@ -160,6 +161,12 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
             return gone.topic();
         } else if (frame instanceof AntiEntropyFrame.Operations writes) {
             return writes.store(); // so that a message does not overtake the small write that it announces
+        } else if (frame instanceof AntiEntropyFrame.AppliedQuery query) {
+            return query.store(); // stays behind the writes that it asks about
+        } else if (frame instanceof AntiEntropyFrame.Applied answer) {
+            return answer.store();
+        } else if (frame instanceof CallSegment) {
+            return ""; // no topic or store has this name
         }
         return frame instanceof DisseminationFrame.Resumed resumed ? resumed.topic() : null;
     }

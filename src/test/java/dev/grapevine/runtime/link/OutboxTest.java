@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.AppliedQuery;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
+import dev.grapevine.protocol.frame.CallSegment;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.Frame;
 import java.util.ArrayList;
@@ -211,6 +213,26 @@ class OutboxTest {
         outbox.expedite(message);
         StepVerifier.create(outbox)
                 .assertNext(batch -> assertThat(batch).startsWith(write, message.frame()))
+                .thenCancel()
+                .verify();
+    }
+
+    @Test
+    void confirmationsAndSmallCallsOvertakeTheBacklog() {
+        Outbox outbox = outbox(64 << 10, 1 << 20, false);
+        Frame[] quiet = {
+            new Operations("jobs", List.of()),
+            new AppliedQuery("jobs", 1, null, 0),
+            new CallSegment(1, 1, 0, 0, List.of())
+        };
+        outbox.offer(frame(1, 48 << 10));
+        outbox.offer(frame(2, 48 << 10));
+        for (Frame frame : quiet) {
+            outbox.offer(Outbox.SizedFrame.of(frame));
+            outbox.expedite(Outbox.SizedFrame.of(frame));
+        }
+        StepVerifier.create(outbox)
+                .assertNext(batch -> assertThat(batch).startsWith(quiet))
                 .thenCancel()
                 .verify();
     }
