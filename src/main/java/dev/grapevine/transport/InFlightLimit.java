@@ -8,6 +8,9 @@ package dev.grapevine.transport;
  * minus the base delay, which is the recent minimum. The limit grows while the queuing delay is below the target and
  * shrinks while it is above, in proportion to the distance from the target and to the acknowledged bytes. Unlike
  * LEDBAT, it measures the round-trip delay, and shrinks the limit by at most half per window of bytes.
+ *
+ * <p>A delay that stays high is either a queue or a longer route. As in BBR's ProbeRTT, the link is drained to tell
+ * them apart. The base delay rises only then, because it would otherwise absorb the link's own queue again and again.
  */
 final class InFlightLimit {
 
@@ -16,8 +19,11 @@ final class InFlightLimit {
      */
     static final long TARGET_NANOS = 60_000_000;
 
-    /** A base delay is remembered for one to two of these periods. RFC 6817, section 4.2, uses 10 minutes. */
-    static final long PERIOD_NANOS = 300_000_000_000L;
+    /** The minimum time for which the delay must stay high before the link is drained. */
+    private static final long PERIOD_NANOS = 1_000_000_000L;
+
+    /** The same in round trips. A drain idles the link for one of them. */
+    private static final int PERIOD_ROUND_TRIPS = 40;
 
     /**
      * The minimum limit: twice what the peer can consume without acknowledging it, so that a link never stalls itself.
@@ -27,12 +33,21 @@ final class InFlightLimit {
     private final long maxBytes;
     private long limit;
 
-    // The minimum delay of this period and the previous one. They expire so that a longer route is not mistaken for
-    // queuing forever.
+    private long lowestDelay = Long.MAX_VALUE;
+    private long baseDelay = Long.MAX_VALUE;
+
+    /** The minimum delay of this period. It includes the drains of other links that share the bottleneck. */
     private long minDelay = Long.MAX_VALUE;
-    private long previousMinDelay = Long.MAX_VALUE;
-    private long periodEnd;
-    private boolean started;
+
+    private long periodStart;
+    private long drainedAt;
+    private Phase phase = Phase.SENDING;
+
+    private enum Phase {
+        SENDING,
+        DRAINING,
+        MEASURING
+    }
 
     InFlightLimit(long maxBytes) {
         this.maxBytes = maxBytes;
@@ -41,6 +56,16 @@ final class InFlightLimit {
 
     long bytes() {
         return limit;
+    }
+
+    /** Returns whether the link should send nothing until it has {@link #drained}. */
+    boolean isDraining() {
+        return phase == Phase.DRAINING;
+    }
+
+    void drained(long now) {
+        phase = Phase.MEASURING;
+        drainedAt = now;
     }
 
     /**
@@ -53,7 +78,7 @@ final class InFlightLimit {
      */
     void taken(long bytes, long delay, boolean wasFull, long now) {
         updateBaseDelay(delay, now);
-        double offTarget = (double) (TARGET_NANOS - (delay - Math.min(minDelay, previousMinDelay))) / TARGET_NANOS;
+        double offTarget = (double) (TARGET_NANOS - (delay - baseDelay)) / TARGET_NANOS;
         if (offTarget > 0 && !wasFull) {
             return;
         }
@@ -62,12 +87,28 @@ final class InFlightLimit {
     }
 
     private void updateBaseDelay(long delay, long now) {
-        if (!started || now - periodEnd >= 0) {
-            started = true;
-            periodEnd = now + PERIOD_NANOS;
-            previousMinDelay = minDelay;
-            minDelay = Long.MAX_VALUE;
-        }
+        lowestDelay = Math.min(lowestDelay, delay);
+        baseDelay = Math.min(baseDelay, delay);
         minDelay = Math.min(minDelay, delay);
+        if (phase == Phase.MEASURING && now - delay - drainedAt >= 0) {
+            baseDelay = minDelay;
+            startPeriod(now);
+        } else if (isExpected(delay)) {
+            startPeriod(now);
+        } else if (phase == Phase.SENDING
+                && now - periodStart >= Math.max(PERIOD_NANOS, PERIOD_ROUND_TRIPS * baseDelay)) {
+            phase = Phase.DRAINING;
+        }
+    }
+
+    /** Returns whether there is hardly a queue, or the link sustains a window within the target of its best route. */
+    private boolean isExpected(long delay) {
+        return delay - baseDelay <= TARGET_NANOS / 2 || (delay - lowestDelay <= TARGET_NANOS && limit > 2 * MIN_BYTES);
+    }
+
+    private void startPeriod(long now) {
+        phase = Phase.SENDING;
+        periodStart = now;
+        minDelay = Long.MAX_VALUE;
     }
 }

@@ -83,7 +83,7 @@ public final class LaneScheduler {
      * @return the lane, or null if no lane is ready and allowed to send
      */
     public @Nullable Lane next(Predicate<Lane> ready, long now) {
-        boolean full = inFlight >= limit.bytes();
+        boolean full = limit.isDraining() || inFlight >= limit.bytes();
         if (full) {
             lastFull = now;
             everFull = true;
@@ -128,7 +128,8 @@ public final class LaneScheduler {
 
     private boolean maySend(Lane lane, boolean full) {
         Account account = account(lane);
-        return account.frames > 0 && (!full || (isUrgent(lane) && account.inFlight < limit.bytes() / RESERVE_PART));
+        long reserve = limit.isDraining() && lane != Lane.CONTROL ? GRANT_BYTES : limit.bytes() / RESERVE_PART;
+        return account.frames > 0 && (!full || (isUrgent(lane) && account.inFlight < reserve));
     }
 
     private static boolean isUrgent(Lane lane) {
@@ -165,6 +166,14 @@ public final class LaneScheduler {
             inFlight -= oldest.bytes;
             limit.taken(oldest.bytes, now - oldest.time, everFull && lastFull - oldest.time >= 0, now);
         }
+        if (limit.isDraining() && ORDER.stream().allMatch(this::isDrained)) {
+            limit.drained(now);
+        }
+    }
+
+    /** The peer does not acknowledge a small remainder, and the control lane never pauses. */
+    private boolean isDrained(Lane lane) {
+        return lane == Lane.CONTROL || account(lane).inFlight < GRANT_BYTES;
     }
 
     /**

@@ -186,13 +186,28 @@ class LaneSchedulerTest {
     }
 
     @Test
-    void aWayThatHasBecomeLongerIsNotTakenForAQueueForEver() {
+    void aLongerRouteIsFilledAgainWithinSeconds() {
         delays(0.1, MILLI, 2000);
-        delays(0.1, 300 * MILLI, 4000); // as if it were a queue
-        assertThat(scheduler.inFlight()).isLessThan(192L << 10);
-        now += 2 * InFlightLimit.PERIOD_NANOS;
-        delays(0.1, 300 * MILLI, 2000);
+        long changedAt = now;
+        delays(0.1, 300 * MILLI, 200);
         assertThat(scheduler.inFlight()).isGreaterThan(1L << 20);
+        assertThat(now - changedAt).isLessThan(7000 * MILLI);
+    }
+
+    @Test
+    void theQueueOnALongerRouteDoesNotGrowWithTime() {
+        delays(0.01, MILLI, 2000);
+        List<Long> delays = delays(0.01, 80 * MILLI, 200_000); // 22 minutes
+        var settled = delays.stream().skip(1000).mapToLong(Long::longValue).summaryStatistics();
+        assertThat(settled.getAverage()).isLessThan(160.0 * MILLI);
+        assertThat(settled.getMax()).as("the overshoot after a drain").isLessThan(300 * MILLI);
+    }
+
+    @Test
+    void aLinkThatHasBecomeThinIsNotTakenForALongerRoute() {
+        delays(0.1, MILLI, 2000);
+        List<Long> delays = delays(0.001, MILLI, 20_000);
+        assertThat(delays.subList(200, 20_000)).allMatch(delay -> delay < 200 * MILLI);
     }
 
     @Test
