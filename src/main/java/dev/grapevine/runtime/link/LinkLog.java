@@ -18,8 +18,11 @@ public final class LinkLog {
     /** How long a change must last to be logged, so that neither a short pause nor a flapping link fills the log. */
     private static final long SETTLE_NANOS = 2_500_000_000L;
 
-    /** What the log last said about a link, and the last time that this was true. */
-    private record Logged(boolean isHealthy, long confirmedAt) {}
+    /** The same for a link that lags after an outage, as every link does during its probation of up to 7 s. */
+    private static final long RETURN_NANOS = 10_000_000_000L;
+
+    /** What the log last said about a link, the last time that this was true, and whether the link was down since. */
+    private record Logged(boolean isHealthy, long confirmedAt, boolean wasDown) {}
 
     private Map<Origin, Logged> logged = Map.of();
 
@@ -27,12 +30,18 @@ public final class LinkLog {
         Map<Origin, Logged> next = new HashMap<>();
         for (LinkStatus link : links) {
             boolean isHealthy = link.state() == LinkState.HEALTHY;
-            Logged last = logged.getOrDefault(link.peer().origin(), new Logged(true, now));
-            boolean isNews = isHealthy != last.isHealthy() && now - last.confirmedAt() >= SETTLE_NANOS;
+            Logged last = logged.getOrDefault(link.peer().origin(), new Logged(true, now, true));
+            boolean isLagging = link.state() == LinkState.LAGGING;
+            long settle = isLagging && last.wasDown() ? RETURN_NANOS : SETTLE_NANOS;
+            boolean isNews = isHealthy != last.isHealthy() && now - last.confirmedAt() >= settle;
             if (isNews) {
                 report(node, link);
             }
-            next.put(link.peer().origin(), isNews || isHealthy == last.isHealthy() ? new Logged(isHealthy, now) : last);
+            next.put(
+                    link.peer().origin(),
+                    isNews || isHealthy == last.isHealthy()
+                            ? new Logged(isHealthy, now, false)
+                            : new Logged(last.isHealthy(), last.confirmedAt(), last.wasDown() || !isLagging));
         }
         logged = next;
     }

@@ -54,6 +54,17 @@ class LinkLogTest {
     }
 
     @Test
+    void theProbationOfAMemberThatHasReturnedIsNotLogged() {
+        assertThat(logOf("HSSLLLHHH")).isEmpty();
+        assertThat(logOf("LLLLLLLHHH")).isEmpty();
+    }
+
+    @Test
+    void aLinkThatKeepsLaggingAfterAnOutageIsNamed() {
+        assertThat(logOf("HSSLLLLLLLLL")).singleElement().asString().contains("is lagging");
+    }
+
+    @Test
     void aShortPauseIsNotLogged() {
         assertThat(logOf("HSLHHHSLHHH")).isEmpty();
     }
