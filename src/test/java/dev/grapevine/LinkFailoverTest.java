@@ -118,6 +118,25 @@ class LinkFailoverTest {
     }
 
     @Test
+    void aLinkStaysRelayedWhenItsOldConnectionCloses() {
+        SimulatedCluster cluster = start(3);
+        List<LinkState> states = new ArrayList<>();
+        publishTicks(cluster, 0, 250);
+        cluster.faults().partition(Set.of(0), Set.of(1));
+        cluster.advance(ofSeconds(5));
+
+        Flux.interval(ofMillis(50), cluster.scheduler())
+                .flatMapIterable(tick -> List.of(0, 1))
+                .flatMapIterable(member -> cluster.node(member).links())
+                .map(LinkStatus::state)
+                .subscribe(states::add);
+        cluster.advance(ofSeconds(25));
+
+        assertThat(Set.copyOf(states)).containsOnly(LinkState.HEALTHY, LinkState.RELAYED);
+        assertDelivered(750);
+    }
+
+    @Test
     void aPausedMemberBlamesNoLink() {
         SimulatedCluster cluster = start(3);
         publishTicks(cluster, 0, 200);

@@ -120,11 +120,12 @@ final class RelayRouter {
         }
     }
 
-    /** Closes the route to a peer whose link is lost, because the other cores forget the peer, and those through it. */
-    void linkDown(Origin peer, Time now, Effects out) {
+    /** Closes the routes through a peer whose link is lost, and the route to it unless that can replace the link. */
+    void linkDown(Origin peer, boolean isPresent, Time now, Effects out) {
         zones.remove(peer);
+        boolean isKept = isPresent ? reaches(peer) : isDeparting(peer);
         routes.forEach((member, route) -> {
-            if (peer.equals(route.via) || (peer.equals(member) && !isDeparting(member))) {
+            if (peer.equals(route.via) || (peer.equals(member) && !isKept)) {
                 close(member, route, now, out);
             }
         });

@@ -162,7 +162,7 @@ class RelayRouterTest {
                         Lane.CONTROL,
                         new Relayed(SELF.origin(), List.of(CLE.origin()), Lane.CONTROL, HERE, 2)));
         assertThat(capabilities.commonVersion(CLE.origin())).isEqualTo(2);
-        detours.linkDown(ANN.origin(), at(4), effects::add);
+        detours.linkDown(ANN.origin(), true, at(4), effects::add);
         assertThat(capabilities.commonVersion(CLE.origin())).isEqualTo(1);
     }
 }
