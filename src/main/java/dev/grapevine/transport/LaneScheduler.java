@@ -32,6 +32,9 @@ public final class LaneScheduler {
     /** The number of consumed bytes on a lane after which a receiver must acknowledge them. */
     public static final int GRANT_BYTES = 16 << 10;
 
+    /** The interval at which a receiver acknowledges parts of batches: half the default probe timeout. */
+    public static final long PROGRESS_NANOS = 200_000_000L;
+
     static final int LANES = Lane.values().length;
 
     /** The bytes that a lane of weight 1 sends per round. A batch has up to 64 KiB by default. */

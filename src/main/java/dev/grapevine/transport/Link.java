@@ -64,6 +64,14 @@ public interface Link {
     }
 
     /**
+     * Sets the action to run while incomplete batches keep arriving, at either end. On a thin link, probes wait for
+     * seconds behind them, so the node takes this as a sign of life. By default the action never runs.
+     *
+     * @param action runs on the transport's scheduler, a few times per second
+     */
+    default void onProgress(Runnable action) {}
+
+    /**
      * Signals that the link has closed.
      *
      * @return a {@code Mono} that emits the reason

@@ -154,6 +154,14 @@ public final class LinkMonitor {
         }
     }
 
+    /** Records that a peer's link is delivering a backlog. */
+    public void progressed(Origin from) {
+        Peer peer = peers.get(from);
+        if (peer != null) {
+            peer.pings.progressed(now);
+        }
+    }
+
     /** Watches the frames that arrived on a peer's own link. */
     public void received(Origin from, List<Frame> frames) {
         Peer peer = peers.get(from);

@@ -38,6 +38,7 @@ final class PingTracker {
     private long latest = NONE;
     private long pingedAt;
     private long heardAt;
+    private long progressAt;
     private long roundTrip = NONE;
     private long minRoundTrip = NONE;
     private long probationEnd;
@@ -85,6 +86,12 @@ final class PingTracker {
         heardAt = now;
     }
 
+    /** A link that delivers a backlog is slow, but a new connection would only lose what is in flight. */
+    void progressed(long now) {
+        heardAt = now;
+        progressAt = now;
+    }
+
     void answered(long sequence, long now) {
         if (awaited == NONE || sequence < awaited || sequence > latest) {
             return;
@@ -115,7 +122,7 @@ final class PingTracker {
             long patience = limit << replacements;
             isLate |= now - awaitedSince >= limit;
             isStalled |= now - Math.max(awaitedSince, heardAt) >= patience
-                    || now - awaitedSince >= ONE_WAY_TIMEOUTS * patience;
+                    || now - Math.max(awaitedSince, progressAt) >= ONE_WAY_TIMEOUTS * patience;
         }
     }
 

@@ -5,6 +5,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.MembershipFrame;
 import dev.grapevine.protocol.step.Effect;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -93,6 +94,13 @@ final class ProbeRelay {
         inFlight.remove(ack.sequence());
         sender.send(relay.requester, new MembershipFrame.Ack(relay.sequence, sender.rumorsFor(relay.requester)), step);
         return true;
+    }
+
+    /** Answers for a target whose link is making progress. */
+    void progressed(Origin target, Step step) {
+        for (long sequence : List.copyOf(inFlight.keySet())) {
+            onAck(target, new MembershipFrame.Ack(sequence, List.of()), step);
+        }
     }
 
     boolean isIdle() {

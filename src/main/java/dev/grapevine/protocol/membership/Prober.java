@@ -326,7 +326,8 @@ final class Prober {
         }
     }
 
-    private void end(Origin target) {
+    /** Ends the probe of a member, if there is one, without a verdict. */
+    void end(Origin target) {
         Long sequence = sequenceOf.remove(target);
         if (sequence != null) {
             inFlight.remove(sequence);

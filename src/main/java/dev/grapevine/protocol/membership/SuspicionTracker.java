@@ -213,6 +213,14 @@ final class SuspicionTracker {
         }
     }
 
+    /** Postpones the verdict on a member whose link is making progress, because its refutation may be queued there. */
+    void progressed(Origin member, Step step) {
+        MemberRecord record = table.peek(member);
+        if (record != null && record.suspicion != null) {
+            record.suspicion.extend(step.now(), minTimeout());
+        }
+    }
+
     private long minTimeout() {
         return Suspicion.minTimeout(settings, table.presentCount());
     }

@@ -411,6 +411,14 @@ public final class SwimCore {
         sender.flush(step);
     }
 
+    /** Takes the progress of a peer's link for an answer to the pings that wait behind its backlog. */
+    public void progressed(Origin peer, Time now, Effects out) {
+        Step step = beginStep(now, out);
+        prober.end(peer);
+        relays.progressed(peer, step);
+        suspicions.progressed(peer, step);
+    }
+
     /** Dispatches a frame, whose piggybacked rumors have already been applied, by its type. */
     private void dispatch(Origin from, MembershipFrame frame, Step step) {
         if (frame instanceof MembershipFrame.Ping ping) {

@@ -41,6 +41,9 @@ public sealed interface Input {
     /** Frames arrived on a peer's link, in order. */
     record Received(Origin peer, List<Frame> frames) implements OfLink {}
 
+    /** A peer's link is delivering a backlog in either direction, behind which pings or their acks wait. */
+    record LinkProgressed(Origin peer) implements OfLink {}
+
     /**
      * A link is open and the handshake is complete.
      *

@@ -121,6 +121,8 @@ final class PeerLink {
      * Returns the inputs received from the peer until the link closes. Subscribing also starts sending on all lanes.
      */
     Flux<Input> traffic() {
+        Sinks.Many<Input> progress = Sinks.unsafe().many().multicast().directBestEffort();
+        link.onProgress(() -> progress.tryEmitNext(new Input.LinkProgressed(origin())));
         Flux<Input> received = link.receive().map(frames -> {
             firstReceived.tryEmitEmpty();
             return new Input.Received(origin(), frames);
@@ -128,6 +130,6 @@ final class PeerLink {
         Mono<Input> sending = Flux.fromArray(Lane.values())
                 .flatMap(lane -> link.send(lane, outbox(lane)))
                 .then(Mono.empty());
-        return received.mergeWith(sending);
+        return Flux.merge(received.doOnComplete(progress::tryEmitComplete), sending, progress.asFlux());
     }
 }

@@ -52,6 +52,8 @@ public final class ConnectionEnd {
     private @Nullable LinkLoss closeCause;
     private @Nullable SendBuffer sendBuffer;
     private boolean forgotten;
+    private Runnable progress = () -> {};
+    private long progressAt;
 
     ConnectionEnd(SimulatedNetwork network, SimulatedHost host, Hello remote, boolean dialled) {
         this.network = network;
@@ -191,7 +193,13 @@ public final class ConnectionEnd {
     private void propagate(Segment segment) {
         ConnectionEnd target = peer();
         long now = network.nanos();
-        busyUntil = Math.max(now, busyUntil) + network.conditions().onTheWire(segment.bytes());
+        long start = Math.max(now, busyUntil);
+        busyUntil = start + network.conditions().onTheWire(segment.bytes());
+        for (long at = Math.max(start, now + LaneScheduler.PROGRESS_NANOS);
+                at < busyUntil && segment.bytes() > SendBuffer.PACKET_BYTES;
+                at += LaneScheduler.PROGRESS_NANOS) {
+            target.receivePart(at);
+        }
         long arrival = busyUntil + network.latency(host, target.host);
         if (segment instanceof Batch && network.conditions().reorders()) {
             arrival += network.conditions().draw() * 4;
@@ -199,6 +207,35 @@ public final class ConnectionEnd {
             arrival = segment.inOrderAfter(lastArrival, arrival);
         }
         network.post(target.thread, arrival - now, () -> target.arrive(segment));
+    }
+
+    void onProgress(Runnable action) {
+        progress = action;
+    }
+
+    /** Receives and acknowledges part of a segment, which leaves the peer at the given time. */
+    void receivePart(long sentAt) {
+        if (sentAt - progressAt >= LaneScheduler.PROGRESS_NANOS) {
+            progressAt = sentAt;
+            afterDelay(sentAt, () -> {
+                progress.run();
+                sendBuffer().write(EMPTY_FRAME_BYTES, () -> peer().afterDelay(network.nanos(), peer().progress));
+            });
+        }
+    }
+
+    private void afterDelay(long sentAt, Runnable arrived) {
+        network.post(
+                thread,
+                sentAt
+                        - network.nanos()
+                        + peer().host.link().delay()
+                        + host.link().delay(),
+                () -> {
+                    if (isOpen() && !forgotten && !network.isBlocked(peer().host, host)) {
+                        arrived.run();
+                    }
+                });
     }
 
     private void arrive(Segment segment) {

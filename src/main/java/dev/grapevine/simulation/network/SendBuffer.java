@@ -89,6 +89,9 @@ final class SendBuffer {
             writes.remove().passed().run();
         }
         if (!writes.isEmpty()) {
+            if (bytes == PACKET_BYTES) {
+                target.receivePart(network.nanos());
+            }
             sendPacket();
         }
     }

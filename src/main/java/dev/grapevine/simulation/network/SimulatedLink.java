@@ -57,6 +57,11 @@ final class SimulatedLink implements Link, ConnectionListener {
     }
 
     @Override
+    public void onProgress(Runnable action) {
+        end.onProgress(action);
+    }
+
+    @Override
     public boolean dialled() {
         return end.dialled();
     }

@@ -56,6 +56,10 @@ final class FrameSplitter extends ByteToMessageDecoder {
         return all;
     }
 
+    boolean hasPartialFrame() {
+        return actualReadableBytes() > 0;
+    }
+
     void limit(int bytes) {
         limit = bytes;
     }

@@ -125,6 +125,16 @@ final class OutboundFrames {
         return KeepAliveFrameCodec.encode(alloc(), false, 0, copy);
     }
 
+    /** Returns an unsolicited KEEPALIVE frame that acknowledges part of a frame. It needs no credit, which may be queued. */
+    ByteBuf progress() {
+        return KeepAliveFrameCodec.encode(alloc(), false, 0, alloc().buffer(1).writeByte(1));
+    }
+
+    /** Questions have no data, so neither have their answers. */
+    static boolean isProgress(ByteBuf keepAlive) {
+        return KeepAliveFrameCodec.data(keepAlive).isReadable();
+    }
+
     /** Half-closes the connection after the pending writes. */
     void end() {
         channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(done -> {

@@ -25,6 +25,8 @@ import java.net.SocketAddress;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Flux;
@@ -74,6 +76,8 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     private String peer = "an unconnected peer";
     private Runnable begin = () -> {};
     private Runnable writable = () -> {};
+    private Runnable progress = () -> {};
+    private @Nullable ProgressReporter reporter;
 
     /**
      * Creates a connection, which must be installed before the channel becomes active.
@@ -159,6 +163,18 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         writable = action;
     }
 
+    /** Sets the action to run while either end receives parts of frames, and starts to acknowledge them. */
+    void onProgress(Runnable action, LongSupplier nanos) {
+        progress = action;
+        reporter = new ProgressReporter(nanos, () -> {
+            keepAlive.heard();
+            if (isWritable()) {
+                write(output.progress());
+            }
+            action.run();
+        });
+    }
+
     /** Raises the frame size limit to its full value, once the peer's hello is accepted. */
     void admit() {
         splitter.limit(limits.maxFrameBytes() + RSocketLink.HEADER_ALLOWANCE);
@@ -226,6 +242,9 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         ByteBuf frame = (ByteBuf) message;
         try {
             keepAlive.heard();
+            if (reporter != null) {
+                reporter.frameRead();
+            }
             if (!end.isDone()) {
                 receive(frame);
             }
@@ -234,6 +253,14 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         } finally {
             frame.release();
         }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        if (reporter != null && isOpen()) {
+            reporter.readComplete(splitter.hasPartialFrame());
+        }
+        context.fireChannelReadComplete();
     }
 
     private void receive(ByteBuf frame) {
@@ -247,6 +274,8 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
             // Do not answer a peer that is not reading, so that the write queue stays bounded.
             if (RSocketFrame.flags(frame) == RSocketFrame.RESPOND && channel.isWritable()) {
                 write(output.answer(frame));
+            } else if (OutboundFrames.isProgress(frame)) {
+                progress.run();
             }
             return;
         }

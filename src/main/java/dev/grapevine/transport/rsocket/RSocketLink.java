@@ -95,6 +95,11 @@ final class RSocketLink implements Link {
     }
 
     @Override
+    public void onProgress(Runnable action) {
+        connection.onProgress(action, nanos);
+    }
+
+    @Override
     public boolean dialled() {
         return connection.dialled();
     }
