@@ -190,6 +190,9 @@ public final class NodeCore {
             if (joins.isHolding() && hasJoinedAlone(now)) {
                 joins.endOwnJoin(shown);
             }
+        } else if (input instanceof Input.LinkProgressed progress) {
+            links.progressed(progress.peer());
+            swim.progressed(progress.peer(), now, fromSwim(now));
         } else if (input instanceof Input.LinkUp up) {
             linkUp(up, now);
         } else if (input instanceof Input.LinkDown down) {
@@ -543,7 +546,7 @@ public final class NodeCore {
     private void linkDown(Input.LinkDown down, Time now) {
         Origin peer = down.peer();
         linked.remove(peer);
-        relays.linkDown(peer, now, out);
+        relays.linkDown(peer, swim.present().containsKey(peer), now, out);
         if (!overlay.isPartial()) { // in partial-view mode links come and go, and other neighbours repair losses
             tailLoss.linkDown(peer, now.nanos());
         }
@@ -553,7 +556,7 @@ public final class NodeCore {
         if (member != null) {
             health.linkDown(member, cause, now);
         }
-        boolean isRelayed = relays.reaches(peer); // a member that has left keeps its route
+        boolean isRelayed = relays.reaches(peer);
         if (!isRelayed) {
             stores.linkDown(peer, now, out);
             calls.linkDown(peer);
@@ -591,7 +594,7 @@ public final class NodeCore {
                 if (overlay.isPartial()) {
                     swim.probeSoon(up.peer(), now); // the round-trip time decides what is sent over the link
                 }
-            } else if (next instanceof Effect.NeighbourDown down && !relays.isDeparting(down.peer())) {
+            } else if (next instanceof Effect.NeighbourDown down && !relays.reaches(down.peer())) {
                 topics.linkDown(down.peer(), now, out);
             }
         }
