@@ -39,6 +39,9 @@ final class InFlightLimit {
     /** The minimum delay of this period. It includes the drains of other links that share the bottleneck. */
     private long minDelay = Long.MAX_VALUE;
 
+    /** The delay that the last drain has shown to be the queue of the minimum limit, as on a thin link; otherwise 0. */
+    private long floorDelay;
+
     private long periodStart;
     private long drainedAt;
     private Phase phase = Phase.SENDING;
@@ -74,36 +77,48 @@ final class InFlightLimit {
      * @param bytes the number of bytes
      * @param delay the nanoseconds since they were sent
      * @param wasFull whether the limit was reached since they were sent; if not, the sample is no reason to raise it
-     * @param now the current time in nanoseconds
      */
-    void taken(long bytes, long delay, boolean wasFull, long now) {
-        updateBaseDelay(delay, now);
+    void taken(long bytes, long delay, boolean wasFull) {
+        baseDelay = Math.min(baseDelay, delay);
         double offTarget = (double) (TARGET_NANOS - (delay - baseDelay)) / TARGET_NANOS;
         if (offTarget > 0 && !wasFull) {
             return;
         }
         double change = Math.max(-0.5, offTarget) * bytes;
         limit = Math.max(MIN_BYTES, Math.min(maxBytes, limit + (long) change));
-    }
-
-    private void updateBaseDelay(long delay, long now) {
-        lowestDelay = Math.min(lowestDelay, delay);
-        baseDelay = Math.min(baseDelay, delay);
-        minDelay = Math.min(minDelay, delay);
-        if (phase == Phase.MEASURING && now - delay - drainedAt >= 0) {
-            baseDelay = minDelay;
-            startPeriod(now);
-        } else if (isExpected(delay)) {
-            startPeriod(now);
-        } else if (phase == Phase.SENDING
-                && now - periodStart >= Math.max(PERIOD_NANOS, PERIOD_ROUND_TRIPS * baseDelay)) {
-            phase = Phase.DRAINING;
+        if (limit > 2 * MIN_BYTES) {
+            floorDelay = 0;
         }
     }
 
-    /** Returns whether there is hardly a queue, or the link sustains a window within the target of its best route. */
+    /** Takes the delay of the newest batch in an acknowledgement. The older ones have also waited for that batch. */
+    void roundTrip(long delay, long now) {
+        lowestDelay = Math.min(lowestDelay, delay);
+        minDelay = Math.min(minDelay, delay);
+        if (phase == Phase.SENDING) {
+            if (isExpected(delay)) {
+                startPeriod(now);
+            } else if (now - periodStart >= Math.max(PERIOD_NANOS, PERIOD_ROUND_TRIPS * baseDelay)) {
+                phase = Phase.DRAINING;
+                floorDelay = 0;
+            }
+        } else if (phase == Phase.DRAINING) {
+            floorDelay = limit == MIN_BYTES ? delay : 0;
+        } else if (now - delay - drainedAt >= 0) {
+            baseDelay = minDelay;
+            floorDelay = floorDelay - delay > TARGET_NANOS ? floorDelay : 0;
+            startPeriod(now);
+        }
+    }
+
+    /** Returns whether a drain would show nothing new: the queue is short, on target for the best route, or known. */
     private boolean isExpected(long delay) {
-        return delay - baseDelay <= TARGET_NANOS / 2 || (delay - lowestDelay <= TARGET_NANOS && limit > 2 * MIN_BYTES);
+        if (delay - baseDelay <= TARGET_NANOS / 2) {
+            return true;
+        }
+        return limit > 2 * MIN_BYTES
+                ? delay - lowestDelay <= TARGET_NANOS
+                : Math.abs(delay - floorDelay) <= TARGET_NANOS / 2;
     }
 
     private void startPeriod(long now) {

@@ -167,7 +167,10 @@ public final class LaneScheduler {
             Sent oldest = account.sent.remove();
             account.inFlight -= oldest.bytes;
             inFlight -= oldest.bytes;
-            limit.taken(oldest.bytes, now - oldest.time, everFull && lastFull - oldest.time >= 0, now);
+            limit.taken(oldest.bytes, now - oldest.time, everFull && lastFull - oldest.time >= 0);
+            if (left == 1) {
+                limit.roundTrip(now - oldest.time, now);
+            }
         }
         if (limit.isDraining() && ORDER.stream().allMatch(this::isDrained)) {
             limit.drained(now);
