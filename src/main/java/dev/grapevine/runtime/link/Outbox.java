@@ -2,6 +2,7 @@ package dev.grapevine.runtime.link;
 
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.CallSegment;
+import dev.grapevine.protocol.frame.ContextFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Relayed;
@@ -165,6 +166,10 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
             return query.store(); // stays behind the writes that it asks about
         } else if (frame instanceof AntiEntropyFrame.Applied answer) {
             return answer.store();
+        } else if (frame instanceof ContextFrame.Compressed compressed) {
+            return topic(compressed.frame());
+        } else if (frame instanceof ContextFrame) {
+            return "\0"; // confirmations may be waiting for the settled part
         } else if (frame instanceof CallSegment) {
             return ""; // no topic or store has this name
         }

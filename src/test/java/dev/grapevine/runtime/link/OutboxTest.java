@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.AppliedQuery;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.CallSegment;
+import dev.grapevine.protocol.frame.ContextFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.Frame;
 import java.util.ArrayList;
@@ -223,6 +226,8 @@ class OutboxTest {
         Frame[] quiet = {
             new Operations("jobs", List.of()),
             new AppliedQuery("jobs", 1, null, 0),
+            new ContextFrame.Compressed(List.of(7L), new Applied("jobs", 1, CausalContext.EMPTY)),
+            new ContextFrame.SettledQuery(List.of()),
             new CallSegment(1, 1, 0, 0, List.of())
         };
         outbox.offer(frame(1, 48 << 10));
