@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +60,7 @@ public final class CounterResetPlanner {
         return writes;
     }
 
-    private FloorWrite absorbInto(TreeMap<Long, CounterPart> written) {
+    private FloorWrite absorbInto(SortedMap<Long, CounterPart> written) {
         List<Dot> superseded = new ArrayList<>();
         for (Iterator<Sibling> siblings = remaining.iterator(); siblings.hasNext(); ) {
             Sibling sibling = siblings.next();
@@ -71,7 +72,7 @@ public final class CounterResetPlanner {
         return new FloorWrite(CounterLayout.encode(written.values()), List.copyOf(superseded));
     }
 
-    private boolean absorb(Sibling sibling, TreeMap<Long, CounterPart> written) {
+    private boolean absorb(Sibling sibling, SortedMap<Long, CounterPart> written) {
         if (CounterLayout.count(sibling) > 2 * written.size()) {
             return false;
         }

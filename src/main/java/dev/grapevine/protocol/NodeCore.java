@@ -192,6 +192,7 @@ public final class NodeCore {
             }
         } else if (input instanceof Input.LinkProgressed progress) {
             links.progressed(progress.peer());
+            stores.progressed(progress.peer(), now);
             swim.progressed(progress.peer(), now, fromSwim(now));
         } else if (input instanceof Input.LinkUp up) {
             linkUp(up, now);

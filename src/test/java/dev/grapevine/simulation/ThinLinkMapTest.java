@@ -10,20 +10,36 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import reactor.core.publisher.Flux;
 
-/** Member 0 writes as much as the link of member 1 carries in 24 seconds. */
+/** Member 0 writes as much as the link of member 1 carries in 24 seconds or more. */
 @NullMarked
 @Tag("ci")
 class ThinLinkMapTest {
 
     private static final String VALUE = "x".repeat(10_000);
+
+    @Test
+    void aRepairIsNotRepeatedWhileItsAnswerTricklesIn() {
+        SimulatedCluster cluster = SimulatedCluster.builder().members(5).seed(2).start();
+        cluster.awaitMembership(ofSeconds(20));
+        cluster.advance(ofSeconds(7));
+        cluster.faults().thinLink(1, 32_000);
+        Flux<Map.Entry<String, String>> entries = Flux.range(0, 20_000).map(i -> Map.entry("k" + i, "x".repeat(100)));
+        cluster.await(cluster.node(0).map("m", Codecs.utf8()).putAll(entries), ofSeconds(60));
+
+        cluster.advance(ofSeconds(200)); // the link carries the entries in about 110 s
+
+        assertThat(cluster.node(1).map("m", Codecs.utf8()).size()).isEqualTo(20_000);
+    }
 
     @ParameterizedTest
     @CsvSource({

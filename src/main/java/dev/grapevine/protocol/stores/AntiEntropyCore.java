@@ -321,6 +321,13 @@ public final class AntiEntropyCore {
         stores.setSlowCheck(isSlow);
     }
 
+    /** Handles a link that is delivering a backlog. On a slow one, the awaited answers may be queued behind it. */
+    public void progressed(Origin peer, Time now) {
+        if (stores.backlogs().isSlow(peer)) {
+            stores.backlogs().received(peer, now);
+        }
+    }
+
     /** Handles a closed link. Requests in flight to that peer are retried with another. */
     public void linkDown(Origin peer, Time now, Effects out) {
         links.remove(peer);
