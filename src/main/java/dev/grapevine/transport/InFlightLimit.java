@@ -86,7 +86,7 @@ final class InFlightLimit {
         }
         double change = Math.max(-0.5, offTarget) * bytes;
         limit = Math.max(MIN_BYTES, Math.min(maxBytes, limit + (long) change));
-        if (limit > 2 * MIN_BYTES) {
+        if (limit > 2L * MIN_BYTES) {
             floorDelay = 0;
         }
     }
@@ -116,7 +116,7 @@ final class InFlightLimit {
         if (delay - baseDelay <= TARGET_NANOS / 2) {
             return true;
         }
-        return limit > 2 * MIN_BYTES
+        return limit > 2L * MIN_BYTES
                 ? delay - lowestDelay <= TARGET_NANOS
                 : Math.abs(delay - floorDelay) <= TARGET_NANOS / 2;
     }
