@@ -39,14 +39,16 @@ public final class CounterLayout {
         return new TypedValue(TypedValue.COUNTER, false, TypedValue.FOR_EVER, Bytes.wrap(out.array())).toBytes();
     }
 
-    /** Encodes the last version of a part. It lists the part twice, which older releases read as once. */
-    public static Bytes seal(CounterPart part) {
-        return encode(List.of(part, part));
+    /** Encodes the sibling that marks a part as final. Its totals are zero, so it undoes no concurrent removal. */
+    public static Bytes seal(long id) {
+        return encode(List.of(new CounterPart(id, 0, 0)));
     }
 
-    /** Returns whether the entry of a part is its last version, so that no replica or directory can have a later one. */
+    /** Returns whether the entry of a part has a seal, which is then its winner. A part has no other siblings. */
     public static boolean isSealed(Siblings part) {
-        return count(part.winner()) == 2;
+        List<Sibling> all = part.all();
+        return all.size() == 2
+                && all.get(0).dot().origin().equals(all.get(1).dot().origin());
     }
 
     /** Returns the part that an entry holds, or null if it holds none. */

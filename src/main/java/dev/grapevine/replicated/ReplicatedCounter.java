@@ -6,7 +6,7 @@ import reactor.core.publisher.Mono;
 /**
  * A replicated counter that all members can increment and decrement without losing updates. Its initial value is 0.
  *
- * <p>Each start of an instance that adds to the counter costs about 200 bytes of heap on every member until
+ * <p>Each start of an instance that adds to the counter costs about 350 bytes of heap on every member until
  * the counter is reset or, if that instance was killed, for as long as the counter exists.
  *
  * <p>Applications should not implement this interface: later releases may add methods to it.

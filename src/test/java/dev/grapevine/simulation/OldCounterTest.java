@@ -119,6 +119,26 @@ class OldCounterTest extends StateScenario {
     }
 
     @Test
+    void aStopDoesNotUndoALaterDropOfTheCounter() {
+        startWithParts(0);
+        await(counter(2).add(100));
+        for (int member = 0; member < 3; member++) {
+            pass(5);
+            cluster.stop(member);
+        }
+        pass(30);
+        cluster.restart(0);
+        cluster.restart(1);
+        pass(30);
+        await(cluster.node(0).dropStore("c"));
+        cluster.restart(2);
+        pass(40);
+
+        assertThat(atAll(member -> counter(member).value())).containsOnly(0L);
+        assertThat(atAll(member -> cluster.node(member).storeStats().size())).containsOnly(0);
+    }
+
+    @Test
     void otherMembersSeeAResetThatFitsAnEntryInOneStep() {
         startWithParts(10_000);
         List<Long> seen = new ArrayList<>();

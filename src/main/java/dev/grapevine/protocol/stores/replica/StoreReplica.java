@@ -30,7 +30,6 @@ import dev.grapevine.protocol.step.Time;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -443,8 +442,9 @@ public final class StoreReplica {
     public List<Operation> sealCounter(Time now, Effects out) {
         List<Operation> made = new ArrayList<>(0);
         if (shown != null && !dots.used().isEmpty()) {
-            sweeper.forEachOwnPart(
-                    (key, part) -> made.add(Objects.requireNonNull(write(key, CounterLayout.seal(part), now, out))));
+            sweeper.forEachPartOf(
+                    dots.writer(),
+                    (key, part) -> made.add(make(key, CounterLayout.seal(part.id()), List.of(), now, out)));
         }
         return made;
     }

@@ -110,16 +110,17 @@ final class StoreSweeper {
         return removals;
     }
 
-    /** Finds the sealed parts that a reset has covered, which any member may remove. */
+    /** Finds what any member may remove: sealed parts that a reset has covered, and seals whose part is gone. */
     private List<Removal> ofSealedParts() {
         List<Removal> removals = new ArrayList<>(0);
-        SortedTree<Siblings> entries =
-                counter.entries().get(CounterLayout.FLOORS) == null ? DotMap.NOTHING : counter.entries();
+        SortedTree<Siblings> entries = counter.entries();
         for (Bytes key : CounterState.changedParts(searched, entries)) {
             Siblings held = entries.get(key);
+            CounterPart part = CounterLayout.part(key, held);
             if (held != null
-                    && CounterLayout.isSealed(held)
-                    && counter.uncovered().get(key) == null) {
+                    && part != null
+                    && ((part.up() == 0 && part.down() == 0)
+                            || (isFinal(held) && counter.uncovered().get(key) == null))) {
                 collect(Map.entry(key, held), removals, sibling -> true);
             }
         }
@@ -127,13 +128,21 @@ final class StoreSweeper {
         return removals;
     }
 
-    /** Visits this member's parts of a counter, except those that a majority may have evicted behind a partition. */
-    void forEachOwnPart(BiConsumer<Bytes, CounterPart> visitor) {
+    /** A seal can overtake the last addition, so it counts only once all earlier writes of its origin have arrived. */
+    private boolean isFinal(Siblings part) {
+        Dot seal = part.winner().dot();
+        return CounterLayout.isSealed(part)
+                && (map.context().run(seal.origin()) >= seal.counter()
+                        || map.context().hasPruned(seal.origin()));
+    }
+
+    /** Visits the unsealed parts of a counter that an origin has written. */
+    void forEachPartOf(Origin writer, BiConsumer<Bytes, CounterPart> visitor) {
         counter = counter.follow(map.entries());
         counter.entries().iterator(null).forEachRemaining(entry -> {
             Sibling value = entry.getValue().winner();
-            CounterPart part = writers.isOwn(value.dot().origin()) ? CounterLayout.part(entry.getKey(), value) : null;
-            if (part != null && writers.mayRemove(value)) {
+            CounterPart part = value.dot().origin().equals(writer) ? CounterLayout.part(entry.getKey(), value) : null;
+            if (part != null && !CounterLayout.isSealed(entry.getValue())) {
                 visitor.accept(entry.getKey(), part);
             }
         });
