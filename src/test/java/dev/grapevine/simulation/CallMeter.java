@@ -115,7 +115,7 @@ final class CallMeter {
         cluster.advance(WINDOW);
         idleBytes = bytesSent(cluster) - before;
         costs.put("idle second", idleBytes / WINDOW.toSeconds());
-        calls.forEach((name, call) -> measure(name, ROUNDS * callsPerRound(), () -> callEverySecond(call)));
+        calls.forEach((name, call) -> measure(name, (long) ROUNDS * callsPerRound(), () -> callEverySecond(call)));
         measureRenewals();
         measureSchedules();
         return new LinkedHashMap<>(costs);

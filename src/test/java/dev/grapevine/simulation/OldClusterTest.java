@@ -9,12 +9,32 @@ import dev.grapevine.storage.log.PastWriters;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @NullMarked
 class OldClusterTest {
+
+    @Test
+    @Tag("ci")
+    void aStoreThatIsMostlyEmptyIsPrunedToo(@TempDir Path backups) {
+        SimulatedCluster cluster = OldCluster.start(
+                SimulatedCluster.builder().members(5), new PastWriters(OldCluster.PRUNING_LIMIT).emptied("brief"));
+        for (int member = 0; member < cluster.size(); member++) {
+            var map = cluster.node(member).map("brief", Codecs.utf8());
+            cluster.await(map.put("key", "value").then(map.remove("key")), Duration.ofSeconds(1));
+            cluster.advance(Duration.ofSeconds(10));
+        }
+
+        for (int member = 0; member < cluster.size(); member++) {
+            Path backup = backups.resolve("member-" + member);
+            cluster.await(cluster.node(member).backup(backup), Duration.ofSeconds(1));
+            assertThat(PastWriters.listedIn(backup).get("brief")).isBetween(4096, 4110);
+        }
+    }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

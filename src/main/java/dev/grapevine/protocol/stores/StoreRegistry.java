@@ -276,7 +276,8 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
 
     /** Compacts the empty stores whose operations are sufficiently replicated. */
     void compact(boolean alone, Time now) {
-        compact(store -> store.sync.isSettled(alone, now), now);
+        // Pruning takes a few seconds and needs an open store, or a mostly empty queue would never be pruned.
+        compact(store -> !store.sync.needsPruning() && store.sync.isSettled(alone, now), now);
     }
 
     private void compact(Predicate<Store> isSettled, Time now) {
