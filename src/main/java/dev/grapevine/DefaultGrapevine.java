@@ -302,6 +302,11 @@ final class DefaultGrapevine implements Grapevine {
     }
 
     @Override
+    public Mono<Integer> retireAbsentMembers() {
+        return ready().then(Mono.defer(joiner::retireAbsentMembers));
+    }
+
+    @Override
     public Mono<Boolean> dropStore(String name) {
         Objects.requireNonNull(name, "name");
         return ready().then(Mono.defer(() -> dropper.drop(name)));

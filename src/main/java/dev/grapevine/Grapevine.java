@@ -336,6 +336,19 @@ public interface Grapevine extends AutoCloseable {
         throw new IllegalStateException("Cannot compute a majority: expectedMembers is not set");
     }
 
+    /**
+     * Declares that the members which were killed will not return, so that they no longer count toward a majority.
+     *
+     * <p>A majority does this by itself. Call it, on any one member, only if half or more of the members were lost together,
+     * and <b>only if they have stopped</b>: behind a partition they could keep a majority of their own. Members that are
+     * still listed in {@link #members()} are not affected, and a majority remains one of at least the expected members.
+     *
+     * @return the number of members retired, emitted once this node is ready
+     */
+    default Mono<Integer> retireAbsentMembers() {
+        return Mono.error(new UnsupportedOperationException("retireAbsentMembers"));
+    }
+
     /** {@return the status of this node's storage, or empty if it has none or is not bound yet} */
     default Optional<StorageStatus> currentStorage() {
         return Optional.empty();

@@ -246,6 +246,11 @@ public final class NodeCore {
             stores.proceed(now, out);
         } else if (input instanceof Input.FlushKey flush) {
             stores.flushWrites(flush.store(), flush.key());
+        } else if (input instanceof Input.RetireAbsent retire) {
+            List<Input.Write> writes = stores.retireAbsent();
+            writeCensus(writes, now);
+            reportAbsence();
+            retire.retired().accept(writes.size());
         } else if (input instanceof Input.HandOver handOver) {
             departure.announce();
             lifecycle.enter(Phase.HANDING_OVER);
@@ -477,7 +482,7 @@ public final class NodeCore {
     private void writeCensus(List<Input.Write> writes, Time now) {
         if (!writes.isEmpty()) {
             apply(Census.STORE, writes, now);
-            stores.checkConfirmations(swim.present().keySet(), now, out);
+            stores.censusWritten(swim.present().keySet(), now, out);
         }
     }
 

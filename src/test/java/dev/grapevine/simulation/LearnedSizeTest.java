@@ -246,17 +246,18 @@ class LearnedSizeTest {
     }
 
     @Test
-    void crashedMembersCountForAnHourOfRunningTimeWhateverTheClocksSay() {
+    void halfOfTheMembersCountAfterTheirCrashUntilAnOperatorRetiresThem() {
         CensusCluster at = start(6, 3, 1);
         at.crash(3, 4, 5);
         IntStream.range(0, 3).forEach(member -> at.cluster.faults().clock(member, Duration.ofDays(1)));
-        at.pass(Duration.ofMinutes(57));
+        at.pass(Duration.ofMinutes(65));
 
         assertThatThrownBy(() -> at.await(at.config(0).put("key", "value", Replicas.majority(), CensusCluster.LIMIT)))
                 .hasMessageContaining("Members required: 4")
-                .hasMessageContaining("count until they are replaced, or for an hour");
+                .hasMessageContaining("retireAbsentMembers()");
 
-        at.pass(Duration.ofMinutes(4));
+        assertThat(at.cluster.await(at.cluster.node(1).retireAbsentMembers(), DETECTED))
+                .isEqualTo(3);
         assertThat(at.confirms(0)).isTrue();
         assertThat(at.cluster.node(0).currentQuorum().isMajority()).isTrue();
     }

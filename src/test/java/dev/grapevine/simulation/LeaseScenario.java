@@ -52,7 +52,7 @@ final class LeaseScenario {
                 .clockSkew(seed % 3 == 0 ? Duration.ofMinutes(5) : Duration.ofSeconds(2))
                 .replay(Seeds.replay("LeaseSimulationTest", seed));
         if (rule.needsExpected()) {
-            builder.expectedMembers(hasPartitions ? members : random.nextInt(1, members + 1));
+            builder.expectedMembers(hasPartitions ? Math.min(members, 3) : random.nextInt(1, members + 1));
         }
         if (seed % 5 == 0) {
             builder.storage(SyncPolicy.EVERY_SECOND);
@@ -65,7 +65,7 @@ final class LeaseScenario {
         cluster.onStart(this::started);
         settle();
         for (int episode = 0; episode < EPISODES; episode++) {
-            switch (random.nextInt(hasPartitions ? 9 : 5)) {
+            switch (random.nextInt(hasPartitions ? 11 : 5)) {
                 case 0 -> rollingDeploy();
                 case 1 -> replaceCrash();
                 case 2 -> pause(upTo(3_000));
@@ -73,6 +73,8 @@ final class LeaseScenario {
                 case 4 -> scaleDownAndBack();
                 case 5 -> pause(upTo(30_000));
                 case 6 -> cutOneLink();
+                case 7 -> splitAfterAutoscaling();
+                case 8 -> killDeploy();
                 default -> split();
             }
             settle();
@@ -195,11 +197,44 @@ final class LeaseScenario {
 
     private void replaceCrash() {
         int member = victim();
-        pausedUntil.put(cluster.node(member), Duration.ofDays(1));
-        cluster.crash(member);
-        cluster.awaitMembership(DEADLINE); // a member that joins before that adds to the size
+        kill(member);
+        if (random.nextBoolean()) { // otherwise the replacement may join first, and add to the size
+            cluster.awaitMembership(DEADLINE);
+        }
         load(upTo(15_000));
         cluster.replace(member);
+    }
+
+    private void kill(int member) {
+        pausedUntil.put(cluster.node(member), Duration.ofDays(1));
+        cluster.crash(member);
+    }
+
+    /** Each new member joins before the loss of an old one is detected. */
+    private void killDeploy() {
+        for (int old : running()) {
+            cluster.await(cluster.node(launch()).ready(), DEADLINE);
+            kill(old);
+            load(Duration.ofSeconds(10).plus(upTo(10_000)));
+        }
+        load(Duration.ofSeconds(40));
+    }
+
+    /** The second partition follows the first without a pause, at about the time when the larger side retires the other. */
+    private void splitAfterAutoscaling() {
+        List<Integer> added =
+                IntStream.range(0, random.nextInt(1, 4)).mapToObj(i -> launch()).toList();
+        added.forEach(member -> cluster.await(cluster.node(member).ready(), DEADLINE));
+        for (int round = 0; round < 2; round++) {
+            List<Integer> members = running();
+            int cut = random.nextInt(1, members.size());
+            cluster.partition(
+                    new TreeSet<>(members.subList(0, cut)), new TreeSet<>(members.subList(cut, members.size())));
+            load(Duration.ofSeconds(20).plus(upTo(20_000)));
+            cluster.heal();
+        }
+        settle();
+        running().subList(0, added.size()).forEach(this::retire);
     }
 
     private void pause(Duration length) {

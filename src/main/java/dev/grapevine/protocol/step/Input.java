@@ -11,6 +11,7 @@ import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.Frame;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntConsumer;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -244,6 +245,9 @@ public sealed interface Input {
      * them.
      */
     record FlushKey(String store, Bytes key) implements OfStore {}
+
+    /** Retires all absent voters without a majority, and reports their number within the step. */
+    record RetireAbsent(IntConsumer retired) implements OfStore {}
 
     /**
      * Writes or removes a key and waits until other replicas have applied the write.

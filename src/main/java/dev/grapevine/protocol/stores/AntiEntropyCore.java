@@ -69,7 +69,7 @@ public final class AntiEntropyCore {
     private final WriterRegistry writers;
     private final Census census;
     private final CensusWriter censusWriter;
-    private final RecoveryTracker recovery;
+    private final VoterTracker recovery;
     private final InventorySync inventories;
     private final HorizonPublisher horizons;
     private final PeerCapabilities capabilities;
@@ -113,7 +113,7 @@ public final class AntiEntropyCore {
         clock.now(now.wallMillis());
         this.writers = new WriterRegistry(self, absentees, now);
         this.census = new Census(self, writers, absentees, () -> entries(Census.STORE), this::isSyncing, now);
-        this.recovery = new RecoveryTracker(self, lifecycle, writers, census);
+        this.recovery = new VoterTracker(self, lifecycle, writers, census);
         this.censusWriter = new CensusWriter(self, census, recovery, writers, links, now);
         this.capabilities = capabilities;
         StoreTombstones tombstones = new StoreTombstones(absentees, limits.tombstones());
@@ -308,11 +308,14 @@ public final class AntiEntropyCore {
         expander.linkUp(peer);
         stores.linkUp(peer, out);
         recovery.linked(peer);
+        if (!capabilities.supports(peer, Capability.FAILOVER)) {
+            census.linkedToOlderRelease(peer);
+        }
         if (capabilities.supports(peer, Capability.INVENTORY)) {
             inventories.linkUp(peer, now, out);
         } else {
             // An older release offers no more than the initial sync.
-            recovery.synced(new RecoveryTracker.Peer(peer, true, false, 0));
+            recovery.synced(new VoterTracker.Peer(peer, true, false, 0));
         }
     }
 
@@ -449,7 +452,7 @@ public final class AntiEntropyCore {
         inventories.tick(now, out);
         compressor.evict(now);
         expander.ask(now, out);
-        recovery.evaluate();
+
         long idle = 2 * settings.transferTimeout().toNanos();
         for (Store store : stores.all()) {
             stores.settleIfLong(store);
@@ -480,6 +483,17 @@ public final class AntiEntropyCore {
         links.forEach(recovery::linked);
         recovery.leave();
         return censusWriter.leave();
+    }
+
+    /** Continues what waits for the writes to the {@link Census}, after they have been applied. */
+    public void censusWritten(Set<Origin> members, Time now, Effects out) {
+        inventories.rescan(now, out);
+        checkConfirmations(members, now, out);
+    }
+
+    /** Returns a write to the {@link Census} for each absent voter, which retires it. */
+    public List<Input.Write> retireAbsent() {
+        return censusWriter.retireAbsent();
     }
 
     /** Returns what is known about the members that are not present. */
@@ -565,9 +579,10 @@ public final class AntiEntropyCore {
         if (status == MemberStatus.LEFT) {
             readiness.left(member);
         }
+        census.memberChanged(member, status, now);
         absentees.memberChanged(member, status, now);
         writers.memberChanged(member, status);
-        census.memberChanged(member, status, now);
+
         stores.all().forEach(store -> store.replica().memberChanged(member));
     }
 

@@ -11,6 +11,7 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.CensusEntry.Status;
 import dev.grapevine.protocol.stores.replica.DeadMembers;
+import dev.grapevine.protocol.stores.replica.VoterSet;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,11 +25,13 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells what this member cannot know: which members hold state, and are absent. The size of a majority, the right to
- * vote, the readiness of an empty member and the removal of expired values all follow from that.
+ * Lists the members that hold state, including the absent ones. If A and B run while the census also names C, then C may
+ * have confirmed writes that B lacks. The {@link VoterSet}, the readiness of an empty member and the removal of expired
+ * values all follow from it.
  *
  * <p>It reads a replicated store with an entry for each run of a member, which {@link CensusWriter} maintains. The store
  * is persisted like any other, so a directory names the members that outlived it (Skeen, "Determining the Last Process
@@ -49,12 +52,19 @@ public final class Census {
     private final Map<Origin, CensusEntry> notes = new TreeMap<>();
     private final List<CensusEntry> absent = new ArrayList<>();
 
-    /** The lost members that had no vote on record. Their entries may not have arrived, or they run an older release. */
+    /** Peers of older releases without a slot on record. They vote without waiting for their entries to arrive. */
     private final Set<Origin> unlisted = new HashSet<>();
 
     private @Nullable SortedTree<Siblings> decoded;
     private boolean isCurrent;
-    private int voters;
+    private VoterSet voters = new VoterSet(Set.of(), 0);
+
+    /** The number of voters before the syncs in progress. News of a leave must not overtake the state that was handed over. */
+    private int votersBeforeSync;
+
+    /** This member's entry without the note of its absence. */
+    private @Nullable CensusEntry own;
+
     private long changedAt;
     private DirectoryId storage = DirectoryId.NONE;
     private boolean isCopy;
@@ -91,16 +101,33 @@ public final class Census {
         writers.restored(!restore.stores().isEmpty() && entries.isEmpty(), previousRun != null);
     }
 
+    /** Must be called before the {@link WriterRegistry} learns of the change. */
     void memberChanged(Origin member, MemberStatus status, Time now) {
+        if (status == MemberStatus.LEFT && writers.isPresent(member)) {
+            votersBeforeSync--;
+        }
         isCurrent = false;
         changedAt = now.wallMillis();
-        if (status == MemberStatus.DEAD) {
-            CensusEntry entry = get(member);
-            if (entry == null || !entry.isVoter()) {
-                unlisted.add(member);
-            }
-        }
-        unlisted.retainAll(dead.all());
+    }
+
+    void linkedToOlderRelease(Origin peer) {
+        unlisted.add(peer);
+        isCurrent = false;
+    }
+
+    /** Returns whether a peer of an older release may vote, although it has no slot on record. */
+    boolean isUnlisted(Origin peer) {
+        refresh();
+        return unlisted.contains(peer);
+    }
+
+    boolean hasUnlisted() {
+        refresh();
+        return !unlisted.isEmpty();
+    }
+
+    void forgetUnlisted(Predicate<Origin> isGone) {
+        unlisted.removeIf(isGone);
     }
 
     /** Returns whether this member continues an earlier run in the same directory. */
@@ -137,6 +164,12 @@ public final class Census {
         return entries.get(member);
     }
 
+    /** Returns this member's entry as it wrote it. */
+    @Nullable CensusEntry own() {
+        refresh();
+        return own;
+    }
+
     /** Returns the notes, including those whose entry has been removed. */
     Map<Origin, CensusEntry> notes() {
         refresh();
@@ -163,6 +196,7 @@ public final class Census {
                     (CensusEntry.isNote(stored.getKey()) ? notes : entries).put(entry.member(), entry);
                 }
             });
+            own = entries.get(self);
             notes.forEach((member, note) -> entries.computeIfPresent(member, (same, entry) -> entry.with(note)));
         }
         if (!isCurrent) {
@@ -170,24 +204,41 @@ public final class Census {
             absent.clear();
             entries.values().stream()
                     .filter(entry -> !writers.isRunning(entry.member().id()) && !isPredecessor(entry))
+                    .filter(entry -> !entry.counts() || !isResumed(entry))
                     .forEach(entry -> absent.add(observed(entry)));
-            voters = (int) entries.values().stream()
-                    .filter(entry -> entry.member().equals(self)
+            Set<Origin> listed = entries.values().stream()
+                    .filter(entry -> entry.member().equals(self) && entry.status() == Status.LEFT
                             ? entry.isVoter()
-                            : entry.counts() && !dead.hasLeft(entry.member()))
-                    .count();
+                            : entry.counts() && !hasPeerLeft(entry.member()))
+                    .map(CensusEntry::member)
+                    .collect(Collectors.toSet());
+            voters = new VoterSet(listed, 0);
+            unlisted.removeIf(peer -> listed.contains(peer) || dead.hasLeft(peer));
         }
     }
 
-    /** A replacement wins over concurrent writes, because the side that made it has counted on it. */
+    private boolean hasPeerLeft(Origin member) {
+        return !member.equals(self) && dead.hasLeft(member);
+    }
+
+    private boolean isResumed(CensusEntry earlier) {
+        return writers.members().stream()
+                .map(entries::get)
+                .anyMatch(entry -> entry != null && entry.continues(earlier));
+    }
+
+    /** A replacement wins over concurrent writes, and then a suspension, because the side that made it has counted on it. */
     private static @Nullable CensusEntry merge(Bytes key, Siblings values) {
         return values.all().stream()
                 .sorted(Comparator.comparing(Sibling::stamp).thenComparing(Sibling::dot))
                 .map(value -> CensusEntry.decode(key, value.value()))
                 .filter(Objects::nonNull)
-                .reduce((earlier, later) ->
-                        earlier.replacement() != null && later.replacement() == null ? earlier : later)
+                .reduce((earlier, later) -> precedence(earlier) > precedence(later) ? earlier : later)
                 .orElse(null);
+    }
+
+    private static int precedence(CensusEntry entry) {
+        return entry.replacement() != null ? 2 : entry.isSuspended() ? 1 : 0;
     }
 
     private CensusEntry observed(CensusEntry entry) {
@@ -207,21 +258,28 @@ public final class Census {
         return dead.hasLeft(member) || (entry != null && entry.status() == Status.LEFT);
     }
 
-    /** Returns whether a member has an entry that gives it a vote. */
-    boolean counts(Origin member) {
+    /** Returns whether a member has an entry that meets a condition. */
+    boolean is(Origin member, Predicate<CensusEntry> condition) {
         CensusEntry entry = get(member);
-        return entry != null && entry.counts();
+        return entry != null && condition.test(entry);
     }
 
-    /** Returns whether a member's entry denies it the vote that it may have had. */
-    boolean hasLostVote(Origin member) {
-        CensusEntry entry = get(member);
-        return entry != null && !entry.counts();
+    /** Returns whether a peer has a slot, or is resuming that of its previous run. */
+    boolean hasSlot(Origin peer) {
+        return is(
+                peer,
+                entry -> entry.counts()
+                        || all().stream().anyMatch(earlier -> earlier.counts() && entry.continues(earlier)));
     }
 
-    /** Returns whether an earlier run of this member still counts. */
-    boolean inheritsVote() {
-        return all().stream().anyMatch(entry -> isPredecessor(entry) && entry.counts());
+    /** Returns whether an earlier run of this member meets a condition. */
+    boolean hasPredecessor(Predicate<CensusEntry> condition) {
+        return all().stream().anyMatch(entry -> isPredecessor(entry) && condition.test(entry));
+    }
+
+    /** Returns the voter that is being retired. If there are several after a partition, all members choose the same. */
+    @Nullable CensusEntry suspended() {
+        return all().stream().filter(CensusEntry::isSuspended).findFirst().orElse(null);
     }
 
     /** Returns whether an entry is an earlier run with this member's id or directory. */
@@ -253,63 +311,50 @@ public final class Census {
                         || last.member().epoch() <= previousRun.member().epoch());
     }
 
-    /**
-     * Returns the size from which a majority is computed: the most members that ran together recently, less the others
-     * that have left gracefully, and at least the expected number.
-     */
-    int size() {
-        return Math.max(writers.expected(), learnedSize());
+    /** Returns the voter set. A member that has left still lists itself. */
+    VoterSet voters() {
+        int listed = listedVoters();
+        votersBeforeSync = isSyncing.getAsBoolean() ? votersBeforeSync : listed;
+        int seen = isInUse() ? Math.min(writers.recentPeak(), listed + unlisted.size()) : writers.recentPeak();
+        return new VoterSet(voters.members(), Math.max(writers.expected(), Math.max(votersBeforeSync, seen)));
     }
 
-    /** Returns the size without the floor of the expected number. */
-    int learnedSize() {
+    /** Returns how many members have a slot on record. */
+    int listedVoters() {
         refresh();
-        int listed = Math.max(voters, writers.present());
-        // The news of a leave must not lower the size ahead of the state that the member handed over.
-        int seen = isSyncing.getAsBoolean()
-                ? writers.recentPeak()
-                : Math.min(writers.recentPeak(), listed + unlisted.size());
-        return Math.max(listed, seen);
-    }
-
-    /** Returns how many members have a vote on record. */
-    int voters() {
-        refresh();
-        return voters;
-    }
-
-    /** Returns whether every member that was seen here, present or lost, has a vote on record or has left. */
-    boolean knowsOnlyVoters() {
-        long listed = all().stream()
-                .filter(entry -> writers.isPresent(entry.member()) && (entry.counts() || entry.status() == Status.LEFT))
-                .count();
-        return listed == writers.present() && unlisted.isEmpty();
+        return voters.size();
     }
 
     /** Returns whether the absent voters could confirm writes among themselves. */
     boolean mayAbsentBeMajority() {
-        return 2 * count(CensusEntry::counts) > Math.max(writers.expected(), voters);
+        return voters().isMajority(count(CensusEntry::counts));
     }
 
     /** Returns how many absent members may be the other side of a partition. */
     int absentVoters() {
         int listed = count(CensusEntry::counts);
-        return Math.max(listed, Math.min(writers.recentPeak() - writers.present(), listed + unlisted.size()));
+        int lost = isInUse()
+                ? (int) unlisted.stream().filter(dead.all()::contains).count()
+                : dead.all().size();
+        return Math.max(listed, Math.min(writers.recentPeak() - writers.present(), listed + lost));
     }
 
     /** Returns how many members may hold confirmed writes, both present and absent. */
     int holders() {
-        return Math.max(writers.known(), writers.present() + count(CensusEntry::holdsVote));
+        return writers.present() + Math.max(absentVoters(), count(CensusEntry::holdsVote));
     }
 
     /** Returns whether the present members are at most half of the cluster. */
     boolean isMinority() {
-        return 2 * writers.present() <= Math.max(writers.expected(), writers.present() + absentVoters());
+        return writers.present()
+                < VoterSet.majorityOf(Math.max(writers.expected(), writers.present() + absentVoters()));
     }
 
     /** Returns how many members that still count, or have only just been missed, may have stored newer state. */
     int missing() {
-        return count(entry -> entry.status() == Status.MISSING && (entry.counts() || entry.absentMinutes() == 0));
+        return count(entry -> entry.status() == Status.MISSING
+                && !entry.isOverdue()
+                && (entry.counts() || entry.absentMinutes() == 0));
     }
 
     boolean mayBeStale() {

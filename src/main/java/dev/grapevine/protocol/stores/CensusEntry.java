@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
  * @param storage its directory; the history is 0 unless its next run may vote without a sync
  * @param absentSince the wall-clock time after which it has received no write; 0 unless it is lost or missing
  * @param absentMinutes for how long other members have run without it
- * @param replacement the member that votes in its place
+ * @param replacement the member that has taken its slot or has retired it; the run itself while it is returning
+ * @param retirement the id of a retirement, or 0: for an absent run the one that suspends its vote, and for a running one
+ *     the latest that it has acknowledged
  */
 record CensusEntry(
         Origin member,
@@ -27,9 +29,10 @@ record CensusEntry(
         DirectoryId storage,
         long absentSince,
         int absentMinutes,
-        @Nullable Origin replacement) {
+        @Nullable Origin replacement,
+        long retirement) {
 
-    /** After this long, an absent member no longer counts toward the size of the cluster. */
+    /** An absent member counts for fewer minutes than this. Where majorities are used, its minutes stop short of it. */
     static final int COUNTED_MINUTES = 60;
 
     private static final int VERSION = 1;
@@ -50,19 +53,45 @@ record CensusEntry(
     }
 
     static CensusEntry running(Origin member, boolean isVoter, DirectoryId storage) {
-        return new CensusEntry(member, Status.RUNNING, isVoter, storage, 0, 0, null);
+        return new CensusEntry(member, Status.RUNNING, isVoter, storage, 0, 0, null, 0);
     }
 
     CensusEntry with(Status changed, long since) {
-        return new CensusEntry(member, changed, isVoter, storage, since, 0, replacement);
+        return new CensusEntry(member, changed, isVoter, storage, since, 0, replacement, 0);
     }
 
     CensusEntry aMinuteLater() {
-        return new CensusEntry(member, status, isVoter, storage, absentSince, absentMinutes + 1, replacement);
+        return new CensusEntry(
+                member, status, isVoter, storage, absentSince, absentMinutes + 1, replacement, retirement);
     }
 
     CensusEntry replacedBy(Origin other) {
-        return new CensusEntry(member, status, isVoter, storage, absentSince, absentMinutes, other);
+        return new CensusEntry(member, status, isVoter, storage, absentSince, absentMinutes, other, 0);
+    }
+
+    CensusEntry withRetirement(long id) {
+        return new CensusEntry(member, status, isVoter, storage, absentSince, absentMinutes, replacement, id);
+    }
+
+    /** Returns whether it is being retired: it still counts toward the size, but must not vote. */
+    boolean isSuspended() {
+        return counts() && status != Status.RUNNING && retirement != 0;
+    }
+
+    boolean mayVote() {
+        return counts() && !isSuspended();
+    }
+
+    /** Returns whether others have run without it for about an hour. */
+    boolean isOverdue() {
+        return absentMinutes >= COUNTED_MINUTES - 1;
+    }
+
+    /** Returns whether this is a later run in the directory of another. */
+    boolean continues(CensusEntry earlier) {
+        return storage.directory() != 0
+                && storage.directory() == earlier.storage.directory()
+                && member.epoch() > earlier.member.epoch();
     }
 
     /** Returns whether it may hold confirmed writes that it has passed on to no other member. */
@@ -92,11 +121,18 @@ record CensusEntry(
         return status == Status.LEFT
                 ? this
                 : new CensusEntry(
-                        member, note.status, isVoter, storage, note.absentSince, note.absentMinutes, note.replacement);
+                        member,
+                        note.status,
+                        isVoter,
+                        storage,
+                        note.absentSince,
+                        note.absentMinutes,
+                        note.replacement,
+                        note.retirement);
     }
 
     Bytes value() {
-        ByteBuffer out = ByteBuffer.allocate(VALUE_BYTES)
+        ByteBuffer out = ByteBuffer.allocate(VALUE_BYTES + (retirement == 0 ? 0 : Long.BYTES))
                 .put((byte) VERSION)
                 .put((byte) STATUS_CODES.indexOf(status))
                 .put((byte) ((isVoter ? 1 : 0) | (replacement == null ? 0 : 2)))
@@ -104,7 +140,8 @@ record CensusEntry(
                 .putLong(storage.history())
                 .putLong(absentSince)
                 .putInt(absentMinutes);
-        return Bytes.wrap(put(out, replacement == null ? NOBODY : replacement).array());
+        put(out, replacement == null ? NOBODY : replacement);
+        return Bytes.wrap((retirement == 0 ? out : out.putLong(retirement)).array());
     }
 
     /** Returns null for an entry of another version, which is ignored. */
@@ -126,7 +163,10 @@ record CensusEntry(
                 new DirectoryId(in.getLong(), in.getLong()),
                 in.getLong(),
                 in.getInt(),
-                (flags & 2) == 0 ? null : origin(in));
+                (flags & 2) == 0 ? null : origin(in),
+                value.length() < VALUE_BYTES + Long.BYTES
+                        ? 0
+                        : value.asByteBuffer().slice().getLong(VALUE_BYTES));
     }
 
     private static ByteBuffer put(ByteBuffer out, Origin origin) {

@@ -10,6 +10,7 @@ import dev.grapevine.protocol.stores.replica.WriterRegistry;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,13 +19,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Maintains the {@link Census}. Each ready member keeps its own entry, and the oldest one keeps those of the absent
  * members. Both compare the store with what it should hold, so lost and conflicting writes are repaired.
+ *
+ * <p>An absent voter is retired in two steps. First it is suspended, which is always safe: it counts toward the size, but
+ * cannot vote. Its slot goes once a majority has acknowledged that, each member after fetching the confirmed writes.
  */
 final class CensusWriter {
 
     private static final long MINUTE_NANOS = 60_000_000_000L;
 
-    /** A replaced entry that is removed this soon was inherited concurrently, by the next run in its directory. */
-    private static final long RACE_NANOS = 10_000_000_000L;
+    /** How long a surplus voter is absent before it is retired. Safety does not depend on it, but a return then costs a sync. */
+    private static final long RETIREMENT_NANOS = 20_000_000_000L;
 
     /** After a week of running time, an absent member is forgotten. */
     private static final int REMEMBERED_MINUTES = 7 * 24 * 60;
@@ -34,24 +38,22 @@ final class CensusWriter {
 
     private final Origin self;
     private final Census census;
-    private final RecoveryTracker recovery;
+    private final VoterTracker recovery;
     private final WriterRegistry writers;
     private final Collection<Origin> links;
 
     /** The writes of the current call by key, of which the last one applies. */
     private final Map<Bytes, Input.Write> writes = new LinkedHashMap<>();
 
-    /** Whether this member has had its one chance to take the place of an absent one. */
-    private boolean isPlaced;
+    /** Since when each absent voter has been absent here. */
+    private Map<Origin, Long> absentFrom = new HashMap<>();
 
-    private @Nullable Origin replaced;
-    private long replacedAt;
     private long agedAt;
 
     CensusWriter(
             Origin self,
             Census census,
-            RecoveryTracker recovery,
+            VoterTracker recovery,
             WriterRegistry writers,
             Collection<Origin> links,
             Time now) {
@@ -65,13 +67,22 @@ final class CensusWriter {
 
     /** Returns the writes that are due. */
     List<Input.Write> tick(Time now) {
+        boolean hadSlot = recovery.state().hasTakenSlot();
+        recovery.evaluate();
+        census.forgetUnlisted(peer -> !links.contains(peer) && writers.hasEnded(peer));
         if (!recovery.isReady() || !census.isInUse() || recovery.hasLeft()) {
             return List.of();
         }
         boolean isAging = now.nanos() - agedAt >= MINUTE_NANOS;
         agedAt = isAging ? now.nanos() : agedAt;
+        Map<Origin, Long> earlier = absentFrom;
+        absentFrom = new HashMap<>();
+        census.absent().stream()
+                .filter(CensusEntry::counts)
+                .forEach(entry -> absentFrom.put(entry.member(), earlier.getOrDefault(entry.member(), now.nanos())));
         if (!census.absent().isEmpty() && isOldest()) {
             census.absent().forEach(entry -> maintain(entry, isAging));
+            retireNext(now);
         }
         if (isAging) {
             census.notes().values().stream()
@@ -79,10 +90,58 @@ final class CensusWriter {
                     .forEach(this::remove);
         }
         if (recovery.isRestoredCluster()) {
-            census.absent().stream().filter(CensusEntry::holdsVote).forEach(entry -> put(entry.replacedBy(self)));
+            retireAll();
         }
-        keepOwnEntry(now);
+        if (!hadSlot && recovery.state().hasTakenSlot() && !recovery.isRecovered() && !hasOwnSlot()) {
+            replaceAbsentVoter();
+        }
+        keepOwnEntry();
         return take();
+    }
+
+    /** Returns the writes that retire all absent voters without a majority, one for each. */
+    List<Input.Write> retireAbsent() {
+        census.forgetUnlisted(peer -> !writers.isPresent(peer));
+        retireAll();
+        return take();
+    }
+
+    private void retireAll() {
+        census.absent().stream().filter(CensusEntry::holdsVote).forEach(entry -> put(entry.replacedBy(self)));
+    }
+
+    private void retireNext(Time now) {
+        if (writers.expected() == 0 || !recovery.isLinkedToMajority()) {
+            return;
+        }
+        CensusEntry suspended = census.suspended();
+        if (suspended == null) {
+            census.absent().stream()
+                    .filter(entry -> isDue(entry, now))
+                    .findFirst()
+                    .ifPresent(entry -> put(entry.withRetirement(retirementId(entry, now))));
+        } else if (census.voters().isMajority(acknowledgements(suspended))) {
+            put(suspended.replacedBy(self));
+        }
+    }
+
+    /** Retiring one of the expected voters does not lower the size, so it keeps the chance to return with its vote. */
+    private boolean isDue(CensusEntry absent, Time now) {
+        Long since = absentFrom.get(absent.member());
+        return since != null
+                && now.nanos() - since >= RETIREMENT_NANOS
+                && (absent.isOverdue() || census.listedVoters() > writers.expected());
+    }
+
+    /** Differs from that of earlier and concurrent retirements, and is not 0. */
+    private long retirementId(CensusEntry entry, Time now) {
+        return (census.hash() + entry.member().id().low() + now.nanos()) | 1;
+    }
+
+    private int acknowledgements(CensusEntry suspended) {
+        return (int) census.all().stream()
+                .filter(entry -> entry.mayVote() && entry.retirement() == suspended.retirement())
+                .count();
     }
 
     /** Returns the write that records this member's graceful leave. */
@@ -90,35 +149,42 @@ final class CensusWriter {
         CensusEntry own = census.get(self);
         if (own != null) {
             // A leave that lowers the size leaves no place to which the next run could return.
-            boolean keepsPlace = census.voters() <= writers.expected();
-            put(CensusEntry.running(self, own.isVoter(), storage(keepsPlace && recovery.votes()))
-                    .with(Status.LEFT, 0));
+            boolean keepsPlace = census.listedVoters() <= writers.expected();
+            boolean mayResume = keepsPlace && (recovery.votes() || isResuming());
+            removePredecessors();
+            put(CensusEntry.running(self, own.isVoter(), storage(mayResume)).with(Status.LEFT, 0));
         }
         return take();
     }
 
-    private void keepOwnEntry(Time now) {
-        CensusEntry own = census.get(self);
-        if (own == null || !own.counts()) {
-            isPlaced = false;
-            replaced = null;
-        } else if (replaced != null && writers.isRunning(replaced.id())) {
-            replaced = null; // it has its own place again, which a later absence does not pass to this member
+    private void keepOwnEntry() {
+        if (isResuming()) {
+            // The slot stays with the previous run, so that a retirement that this member has missed still applies to
+            // it.
+            put(CensusEntry.running(self, false, storage(true)));
+            return;
         }
-        boolean isVoter = recovery.isRecovered() || (own != null && own.counts());
-        for (CensusEntry entry : census.all()) {
-            if (census.isPredecessor(entry) && !writers.isPresent(entry.member())) {
-                isVoter |= entry.counts();
-                isPlaced |= entry.counts();
-                remove(entry);
-            }
-        }
-        if (isPlaced ? hasLostPlace(now) : recovery.hasSyncedWithEnough()) {
-            isPlaced = true;
-            replacedAt = now.nanos();
-            replaceAbsentVoter();
-        }
-        put(CensusEntry.running(self, isVoter, storage(recovery.isRecovered())));
+        removePredecessors();
+        boolean isVoter = recovery.state().hasTakenSlot() || hasOwnSlot();
+        CensusEntry own = census.own();
+        long acknowledged = recovery.acknowledgedRetirement();
+        CensusEntry entry = CensusEntry.running(self, isVoter, storage(recovery.isRecovered()))
+                .withRetirement(acknowledged == 0 && own != null ? own.retirement() : acknowledged);
+        put(!isVoter && recovery.isReturning() ? entry.replacedBy(self) : entry);
+    }
+
+    private boolean isResuming() {
+        return recovery.state() == VoterState.RESUMING && !recovery.isReturning();
+    }
+
+    private boolean hasOwnSlot() {
+        return census.is(self, CensusEntry::counts) || census.hasPredecessor(CensusEntry::counts);
+    }
+
+    private void removePredecessors() {
+        census.all().stream()
+                .filter(entry -> census.isPredecessor(entry) && !writers.isPresent(entry.member()))
+                .forEach(this::remove);
     }
 
     private DirectoryId storage(boolean nextRunMayVote) {
@@ -126,27 +192,12 @@ final class CensusWriter {
         return nextRunMayVote ? storage : new DirectoryId(storage.directory(), 0);
     }
 
-    /** Returns whether a concurrent write, such as another new member's, has undone this member's replacement. */
-    private boolean hasLostPlace(Time now) {
-        if (replaced == null) {
-            return false;
-        }
-        CensusEntry taken = census.get(replaced);
-        return taken == null
-                ? now.nanos() - replacedAt < RACE_NANOS
-                : taken.status() != Status.RUNNING && !self.equals(taken.replacement());
-    }
-
+    /** If several members take the same slot concurrently, the size rises until the other absent voters are retired. */
     private void replaceAbsentVoter() {
-        replaced = null;
         census.absent().stream()
                 .filter(CensusEntry::holdsVote)
                 .min(Comparator.comparingInt(CensusEntry::absentMinutes))
-                .ifPresent(entry -> {
-                    replaced = entry.member();
-                    put(entry.replacedBy(self));
-                    recovery.replacing();
-                });
+                .ifPresent(entry -> put(entry.replacedBy(self)));
     }
 
     private boolean isOldest() {
@@ -163,7 +214,9 @@ final class CensusWriter {
         } else if (isObsolete(absent)) {
             remove(absent);
         } else {
-            put(absent.status() == Status.LEFT ? absent : absent.aMinuteLater());
+            // Time alone must not end a vote, or both sides of a long partition would have a majority.
+            boolean keepsSlot = absent.counts() && absent.isOverdue() && writers.expected() > 0;
+            put(absent.status() == Status.LEFT || keepsSlot ? absent : absent.aMinuteLater());
         }
     }
 
@@ -187,7 +240,7 @@ final class CensusWriter {
         }
         boolean isOwn = entry.member().equals(self);
         write(entry.noteKey(), isOwn ? null : entry.value());
-        if (isOwn) {
+        if (isOwn && !entry.equals(census.own())) { // a needless write could undo a concurrent removal
             write(entry.key(), entry.value());
         }
     }

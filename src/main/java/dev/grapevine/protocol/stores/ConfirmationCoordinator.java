@@ -61,7 +61,7 @@ final class ConfirmationCoordinator {
 
     private final StoreRegistry stores;
     private final Collection<Origin> links;
-    private final RecoveryTracker recovery;
+    private final VoterTracker recovery;
     private final PeerCapabilities capabilities;
     private final Set<PendingCall> calls = new LinkedHashSet<>();
     private final Map<Place, Query> inFlight = new HashMap<>();
@@ -76,7 +76,7 @@ final class ConfirmationCoordinator {
     private boolean writing;
 
     ConfirmationCoordinator(
-            StoreRegistry stores, Collection<Origin> links, RecoveryTracker recovery, PeerCapabilities capabilities) {
+            StoreRegistry stores, Collection<Origin> links, VoterTracker recovery, PeerCapabilities capabilities) {
         this.stores = stores;
         this.links = links;
         this.recovery = recovery;

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +43,7 @@ final class InventorySync {
     }
 
     private final StoreRegistry stores;
-    private final RecoveryTracker recovery;
+    private final VoterTracker recovery;
     private final Map<Origin, Scan> scans = new LinkedHashMap<>();
     private @Nullable Origin asked;
     private long askedAt;
@@ -51,7 +52,7 @@ final class InventorySync {
     /** The census at the latest rescan. A change makes another one worth trying at once. */
     private long rescannedCensus;
 
-    InventorySync(StoreRegistry stores, RecoveryTracker recovery) {
+    InventorySync(StoreRegistry stores, VoterTracker recovery) {
         this.stores = stores;
         this.recovery = recovery;
     }
@@ -128,13 +129,14 @@ final class InventorySync {
         scan.retries = 0;
         // The digests sent at link-up have already started most fetches.
         scan.retryAt = now.nanos() + (scan.missing.isEmpty() ? 0 : RETRY_NANOS);
-        recovery.reported(from, page.knownMembers());
+
         asked = from.equals(asked) ? null : asked;
         advance(from, scan, now, out);
         askNext(now, out);
     }
 
-    void tick(Time now, Effects out) {
+    /** Syncs again with the peers on which a vote or a retirement waits. Little is missing, so all are asked together. */
+    void rescan(Time now, Effects out) {
         if (rescannedCensus != recovery.censusHash()) {
             rescannedCensus = recovery.censusHash();
             rescanNanos = 0;
@@ -143,10 +145,14 @@ final class InventorySync {
             List<Origin> peers = recovery.worthRescanning().stream()
                     .filter(peer -> !isPending(peer))
                     .toList();
-            peers.forEach(peer -> linkUp(peer, now, out));
+            peers.forEach(peer -> ask(peer, scans.computeIfAbsent(peer, same -> new Scan()), now, out));
             rescanNanos =
                     peers.isEmpty() ? rescanNanos : Math.min(Math.max(RETRY_NANOS, 2 * rescanNanos), MAX_RESCAN_NANOS);
         }
+    }
+
+    void tick(Time now, Effects out) {
+        rescan(now, out);
         if (!scans.isEmpty()) {
             new LinkedHashMap<>(scans).forEach((peer, scan) -> advance(peer, scan, now, out));
             askNext(now, out);
@@ -159,7 +165,7 @@ final class InventorySync {
         }
         if (scan.missing.isEmpty() && scan.cursor == null) {
             scans.remove(peer);
-            recovery.synced(new RecoveryTracker.Peer(peer, !scan.recovering, scan.restarted, scan.census));
+            recovery.synced(new VoterTracker.Peer(peer, !scan.recovering, scan.restarted, scan.census));
         } else if (!scan.missing.isEmpty() && now.nanos() - scan.retryAt >= 0) {
             scan.retryAt = now.nanos() + RETRY_NANOS;
             scan.missing.forEach(item -> stores.fetch(peer, item.name(), DotSet.of(item.context()), now, out));
@@ -173,13 +179,18 @@ final class InventorySync {
         for (Map.Entry<Origin, Scan> entry : scans.entrySet()) {
             Scan scan = entry.getValue();
             if (scan.cursor != null && scan.missing.isEmpty() && now.nanos() - scan.retryAt >= 0) {
-                asked = entry.getKey();
-                askedAt = now.nanos();
-                scan.retries = Math.min(scan.retries + 1, 4); // the backoff gives the other peers their turn
-                scan.retryAt = now.nanos() + (RETRY_NANOS << scan.retries);
-                out.add(new Effect.Send(asked, Lane.DATA, new InventoryQuery(scan.cursor, stores.emptiedSum())));
+                ask(entry.getKey(), scan, now, out);
                 return;
             }
         }
+    }
+
+    private void ask(Origin peer, Scan scan, Time now, Effects out) {
+        asked = peer;
+        askedAt = now.nanos();
+        scan.retries = Math.min(scan.retries + 1, 4); // the backoff gives the other peers their turn
+        scan.retryAt = now.nanos() + (RETRY_NANOS << scan.retries);
+        out.add(new Effect.Send(
+                peer, Lane.DATA, new InventoryQuery(Objects.requireNonNull(scan.cursor), stores.emptiedSum())));
     }
 }

@@ -2,6 +2,7 @@ package dev.grapevine.runtime.cluster;
 
 import dev.grapevine.membership.Quorum;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.stores.replica.VoterSet;
 import dev.grapevine.runtime.support.LatestValue;
 import java.time.Instant;
 import java.util.function.LongSupplier;
@@ -10,6 +11,11 @@ import reactor.core.scheduler.Scheduler;
 
 /** Tracks whether a majority of the cluster is present. Updated on the event loop; read from any thread. */
 public final class QuorumView {
+
+    /** The advice in errors about a missing majority. */
+    public static final String ABSENT_VOTERS =
+            "If half or more of the members were killed together, they count until they are"
+                    + " replaced or declared gone: make sure that they have stopped, then call retireAbsentMembers() or use the actuator endpoint";
 
     private final int expected;
     private final LongSupplier wallMillis;
@@ -62,7 +68,8 @@ public final class QuorumView {
 
     /** Returns whether some of the present members are a majority. */
     public boolean isMajority(int some, int members) {
-        return some > Math.max(expected, members + absence().voters()) / 2;
+        return some
+                >= VoterSet.majorityOf(Math.max(expected, members + absence().voters()));
     }
 
     /** Returns the current quorum; fails if the expected size is not configured. */

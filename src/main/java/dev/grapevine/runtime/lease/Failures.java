@@ -2,6 +2,7 @@ package dev.grapevine.runtime.lease;
 
 import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.replicated.Replicas;
+import dev.grapevine.runtime.cluster.QuorumView;
 
 /** Describes the failure of a map operation in the terms of leases. */
 final class Failures {
@@ -19,9 +20,8 @@ final class Failures {
             return counts + ". A member may still be syncing, or have a slow disk";
         }
         return rule.needsExpected()
-                ? counts
-                        + ". A majority is of at least expectedMembers (grapevine.expected-members), and killed members"
-                        + " count until they are replaced, or for an hour"
+                ? counts + ". A majority is of at least expectedMembers (grapevine.expected-members). "
+                        + QuorumView.ABSENT_VOTERS
                 : counts;
     }
 }

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import reactor.core.publisher.Mono;
 
 /** Joins the cluster, and updates the local member's metadata, by sending commands to the core. */
@@ -41,6 +42,21 @@ public final class NodeJoiner {
         if (node.hasSeeds()) {
             node.ingress().beginInitialSync();
         }
+    }
+
+    /** See {@code Grapevine.retireAbsentMembers}. */
+    public Mono<Integer> retireAbsentMembers() {
+        AtomicInteger retired = new AtomicInteger();
+        Mono<Void> command = Mono.create(sink -> {
+            Input input = new Input.RetireAbsent(count -> {
+                retired.set(count);
+                sink.success();
+            });
+            if (!node.commands().accept(input)) {
+                sink.error(StoppedErrors.create());
+            }
+        });
+        return status.onEventLoop(bound -> command).then(Mono.fromSupplier(retired::get));
     }
 
     public Mono<Void> join() {

@@ -8,6 +8,7 @@ import dev.grapevine.protocol.jobs.JobCore;
 import dev.grapevine.protocol.jobs.JobFormat;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Input.Confirm.What;
+import dev.grapevine.protocol.stores.replica.VoterSet;
 import dev.grapevine.runtime.call.JobStore;
 import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.runtime.store.StoreView;
@@ -115,7 +116,7 @@ final class ReplicatedJobStore implements JobStore {
             if (now() - start >= PATIENCE_NANOS) {
                 impatientUntil = now() + IMPATIENT_NANOS;
             }
-            int needed = Math.max(all / 2 + 1, all - slowMembers());
+            int needed = Math.max(VoterSet.majorityOf(all), all - slowMembers());
             isPartial.compareAndSet(false, needed < all);
             return needed;
         };

@@ -8,6 +8,7 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Input.Confirm.What;
 import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.replicated.Replicas;
+import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.StoppedErrors;
 import java.time.Duration;
@@ -180,7 +181,7 @@ public final class ConfirmationTracker {
         }
         if (call.replicas.needsExpected()
                 && result.needed() > call.replicas.of(members.get().size(), expected)) {
-            counts += ". Members that did not leave gracefully count until they are replaced, or for an hour";
+            counts += ". " + QuorumView.ABSENT_VOTERS;
         }
         return new NotConfirmedException(summary + cause + counts, confirmedBy, result.needed());
     }

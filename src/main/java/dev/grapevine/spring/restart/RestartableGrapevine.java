@@ -281,6 +281,11 @@ public final class RestartableGrapevine implements Grapevine {
     }
 
     @Override
+    public Mono<Integer> retireAbsentMembers() {
+        return Mono.defer(() -> node.retireAbsentMembers());
+    }
+
+    @Override
     public Mono<Boolean> dropStore(String name) {
         return Mono.defer(() -> node.dropStore(name));
     }

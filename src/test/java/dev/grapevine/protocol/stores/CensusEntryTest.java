@@ -22,7 +22,8 @@ class CensusEntryTest {
             new DirectoryId(4, 5),
             6,
             7,
-            new Origin(new MemberId(8, 9), 10));
+            new Origin(new MemberId(8, 9), 10),
+            0);
 
     @Test
     void version1IsReadAndWritten() {

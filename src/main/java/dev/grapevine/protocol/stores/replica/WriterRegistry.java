@@ -131,7 +131,7 @@ public final class WriterRegistry {
             horizonUntil = time.nanos() + margin;
         }
         horizon = time.nanos() - horizonUntil < 0 ? Math.max(horizon, needed) : needed;
-        if (2 * present.size() <= Math.max(peak, isAccounted ? 0 : expected)) {
+        if (present.size() < VoterSet.majorityOf(Math.max(peak, isAccounted ? 0 : expected))) {
             minorityFrom = millis > minorityUntil ? millis : minorityFrom;
             minorityUntil = millis + MARGIN_MILLIS;
         } else if (time.nanos() - peakAt >= HOUR_NANOS) {

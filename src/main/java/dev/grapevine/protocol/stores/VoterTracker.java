@@ -1,0 +1,402 @@
+package dev.grapevine.protocol.stores;
+
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.Input.Confirm;
+import dev.grapevine.protocol.step.Lifecycle;
+import dev.grapevine.protocol.step.Phase;
+import dev.grapevine.protocol.stores.VoterState.Event;
+import dev.grapevine.protocol.stores.replica.VoterSet;
+import dev.grapevine.protocol.stores.replica.WriterRegistry;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * Decides when this member may vote, and how many votes a call needs.
+ *
+ * <p>A member syncs twice before it votes, each time with a member of every majority. The first sync brings the confirmed
+ * writes (Liskov and Cowling, "Viewstamped Replication Revisited", 2012, section 4.3), and the member then takes a slot in
+ * the {@link Census}. The second is with <i>informed</i> peers, whose census has that change. They vote only for callers
+ * with the same census, so no majority of the earlier voter set remains.
+ */
+final class VoterTracker {
+
+    /**
+     * A linked peer whose state is applied here.
+     *
+     * @param censusHash the hash of its census when the sync began; 0 if it has none
+     */
+    record Peer(Origin origin, boolean isRecovered, boolean isRestarted, long censusHash) {}
+
+    private final Origin self;
+    private final Lifecycle lifecycle;
+    private final WriterRegistry writers;
+    private final Census census;
+    private final Map<Origin, Peer> synced = new TreeMap<>();
+
+    /** Synced peers whose link has closed since. */
+    private final Set<Origin> unlinked = new HashSet<>();
+
+    /** The peers with which a sync began after they knew of this member's slot, or of the pending retirement. */
+    private final Set<Origin> informed = new HashSet<>();
+
+    /** The peers that this member has been linked to since its leave. */
+    private final Set<Origin> lastPeers = new HashSet<>();
+
+    /** The census at the leave, for as long as this member {@link #keepsSlot keeps its slot}. */
+    private final Map<Origin, CensusEntry> censusAtLeave = new TreeMap<>();
+
+    private VoterState state = VoterState.STARTING;
+
+    /** The voter set before this member took its slot. Members that join with it cannot vouch for each other. */
+    private VoterSet basis = new VoterSet(Set.of(), 0);
+
+    /** The id of the pending retirement, or 0. */
+    private long retirement;
+
+    VoterTracker(Origin self, Lifecycle lifecycle, WriterRegistry writers, Census census) {
+        this.self = self;
+        this.lifecycle = lifecycle;
+        this.writers = writers;
+        this.census = census;
+    }
+
+    /** Records the end of the initial sync, after which the members are known. */
+    void ready() {
+        if (census.continuesVoter()) {
+            apply(Event.STARTED_INTACT);
+        } else {
+            apply(hasRestartedWithoutSlot() ? Event.SLOT_LOST : Event.STARTED_INCOMPLETE);
+        }
+    }
+
+    VoterState state() {
+        return state;
+    }
+
+    boolean isReady() {
+        return state != VoterState.STARTING;
+    }
+
+    /** Returns whether this member has every write that it, or a member whose slot it has, has confirmed. */
+    boolean isRecovered() {
+        return state == VoterState.VOTING;
+    }
+
+    /** Returns whether the cluster has continued without this member, which therefore stands in for no absent majority. */
+    boolean isReturning() {
+        return state == VoterState.RETURNING || (state == VoterState.RESUMING && hasRestartedWithoutSlot());
+    }
+
+    private boolean hasRestartedWithoutSlot() {
+        return census.isRestarted() && !census.hasPredecessor(CensusEntry::counts);
+    }
+
+    boolean isRestarted() {
+        return census.isRestarted();
+    }
+
+    boolean hasLeft() {
+        return lifecycle.hasReached(Phase.LEFT);
+    }
+
+    void synced(Peer peer) {
+        synced.put(peer.origin, peer);
+        unlinked.remove(peer.origin);
+        if (state.hasTakenSlot()) {
+            evaluate();
+        }
+    }
+
+    void linkDown(Origin origin) {
+        Peer peer = synced.remove(origin);
+        if (peer != null && !isRecovered() && isInformed(peer)) {
+            unlinked.add(origin);
+        }
+        informed.remove(origin);
+    }
+
+    /** Applies the event that is due. If that takes a slot, the caller must write it to the census in the same step. */
+    void evaluate() {
+        if (!keepsSlot()) {
+            censusAtLeave.clear(); // the newcomer's entry may be removed again
+        }
+        CensusEntry suspended = isRecovered() ? census.suspended() : null;
+        long pending = suspended == null ? 0 : suspended.retirement();
+        if (pending != retirement) {
+            retirement = pending;
+            informed.clear();
+        }
+        synced.values().stream().filter(this::hasSameCensus).forEach(peer -> informed.add(peer.origin));
+        unlinked.removeIf(writers::hasEnded);
+
+        if (hasLostSlot()) {
+            apply(Event.SLOT_LOST);
+        } else if (state == VoterState.RESUMING && isSlotAvailable()) {
+            apply(Event.SLOT_AVAILABLE);
+        } else if (isReady() && !isRecovered()) {
+            if (hasSyncedWithVoters()) {
+                apply(Event.SYNCED_WITH_VOTERS);
+            } else if (hasSyncedWithAll() || hasOutwaitedTheRest()) {
+                apply(Event.SYNCED_WITH_ALL);
+            }
+        }
+    }
+
+    private void apply(Event event) {
+        state = state.after(event);
+        basis = votersOrPresent();
+        informed.clear();
+        unlinked.clear();
+    }
+
+    private boolean hasLostSlot() {
+        return state.hasTakenSlot()
+                ? !hasLeft() && !mayVote()
+                : state == VoterState.RESUMING && census.hasPredecessor(CensusEntry::isSuspended);
+    }
+
+    /** If the previous run was retired or replaced, a member of every majority knows that. */
+    private boolean isSlotAvailable() {
+        return census.hasPredecessor(CensusEntry::counts)
+                ? census.voters().intersectsEveryMajority(1 + count(peer -> census.hasSlot(peer.origin)))
+                : census.listedVoters() < writers.expected();
+    }
+
+    private boolean hasSyncedWithVoters() {
+        VoterSet current = census.voters();
+        VoterSet earlier = basis.without(census::hasLeft, writers.expected());
+        return current.intersectsEveryMajority(syncedVoters(current))
+                || (state == VoterState.ANNOUNCING && earlier.intersectsEveryMajority(syncedVoters(earlier)));
+    }
+
+    private int syncedVoters(VoterSet voters) {
+        return count(peer -> peer.isRecovered
+                && isInformed(peer)
+                && (census.isUnlisted(peer.origin)
+                        || !census.isInUse()
+                        || (voters.contains(peer.origin) && census.is(peer.origin, CensusEntry::mayVote))));
+    }
+
+    /** Only new members suggest that absent ones have crashed. Those that return suggest a partition. */
+    private boolean hasSyncedWithAll() {
+        boolean mayBeOutvoted = census.mayAbsentBeMajority();
+        int members = 1
+                + count(peer -> isInformed(peer)
+                        && (!mayBeOutvoted || census.is(peer.origin, entry -> entry.replacement() == null)));
+        int size = (state == VoterState.FOUNDING ? basis : votersOrPresent()).size();
+        int known = count(Peer::isRecovered) > 0 ? knownMembers() : Math.max(knownMembers(), writers.known());
+        // While no more members are known than are expected, all majorities are drawn from the same ones.
+        boolean isFixed = state == VoterState.FOUNDING && size <= writers.expected();
+        return !(mayBeOutvoted && isReturning())
+                && census.voters().isMajority(members)
+                && members >= VoterSet.majorityOf(Math.min(size, known))
+                && (isFixed || members >= Math.min(size, known - unlinked.size()));
+    }
+
+    private VoterSet votersOrPresent() {
+        VoterSet voters = census.voters();
+        return new VoterSet(voters.members(), Math.max(voters.size(), writers.present()));
+    }
+
+    /** Returns whether a majority has restarted in its own directories, and the others have had an hour to return. */
+    private boolean hasOutwaitedTheRest() {
+        return census.isRestarted()
+                && census.absent().stream().allMatch(entry -> !entry.counts() || entry.isOverdue())
+                && !census.mayAbsentBeMajority()
+                && census.voters().isMajority(1 + count(Peer::isRestarted))
+                && 1 + count(this::isInformed) >= writers.present();
+    }
+
+    private boolean hasSameCensus(Peer peer) {
+        return peer.censusHash == census.hash() || (peer.censusHash == 0 && census.isUnlisted(peer.origin));
+    }
+
+    private boolean isInformed(Peer peer) {
+        return !state.hasTakenSlot() || informed.contains(peer.origin);
+    }
+
+    /** Returns the id of the pending retirement if this member has all that the suspended voter can have confirmed; else 0. */
+    long acknowledgedRetirement() {
+        VoterSet voters = census.voters();
+        return retirement != 0 && isRecovered() && voters.intersectsEveryMajority(1 + syncedVoters(voters))
+                ? retirement
+                : 0;
+    }
+
+    /** Returns whether this member and its synced peers have a majority of the slots. */
+    boolean isLinkedToMajority() {
+        return votes()
+                && census.voters()
+                        .isMajority(1
+                                + count(peer -> writers.isPresent(peer.origin)
+                                        && census.is(peer.origin, CensusEntry::mayVote)));
+    }
+
+    /** Returns the peers to sync with again, because they may have gained a vote or become informed meanwhile. */
+    List<Origin> worthRescanning() {
+        boolean isWaiting = isRecovered() ? acknowledgedRetirement() != retirement : isReady();
+        boolean areEnough = state.hasTakenSlot() || census.voters().intersectsEveryMajority(synced.size());
+        return isWaiting && areEnough
+                ? synced.values().stream()
+                        .filter(peer -> !peer.isRecovered || !isInformed(peer))
+                        .map(Peer::origin)
+                        .toList()
+                : List.of();
+    }
+
+    /** Returns how many members may hold state, both present and absent. */
+    int knownMembers() {
+        return census.holders();
+    }
+
+    /**
+     * Returns how many members with stored state have yet to be synced with. Those that only a backup names are not
+     * awaited, because a restored cluster does not have their directories. A majority has every confirmed write, and
+     * continues without the rest.
+     */
+    int unaccountedMembers() {
+        if (census.voters().isMajority(count(peer -> census.hasSlot(peer.origin)))) {
+            return 0;
+        }
+        int missing = count(Peer::isRestarted) == 0 ? 0 : census.missing();
+        return Math.max(missing, writers.expected() - 1 - synced.size());
+    }
+
+    /** Returns whether the expected members have started from backups or empty, so that no earlier member will return. */
+    boolean isRestoredCluster() {
+        return !isRecovered()
+                && census.isCopy()
+                && count(peer -> peer.isRestarted || peer.isRecovered) == 0
+                && synced.size() + 1 >= writers.expected();
+    }
+
+    /** Returns how many absent members the present ones must outnumber to be a majority. */
+    int opposingMembers() {
+        if (census.absentVoters() == 0) {
+            return 0;
+        }
+        // A restarted peer has no entry until it is ready, and probably stands for an absent run.
+        int starting = count(peer -> peer.isRestarted && census.get(peer.origin) == null);
+        int absent = Math.max(0, census.absentVoters() - starting);
+        return starting == 0 && census.mayAbsentBeMajority() ? Math.max(absent, writers.present()) : absent;
+    }
+
+    /** Records the leave, before it is written to the census. One that lowers the size leaves no slot to keep. */
+    void leave() {
+        if (census.is(self, CensusEntry::mayVote) && census.listedVoters() <= writers.expected()) {
+            census.all().forEach(entry -> censusAtLeave.put(entry.member(), entry));
+        }
+    }
+
+    /**
+     * Returns whether this member still counts after its leave, because no other can have taken its slot. All majorities
+     * are then drawn from the same expected members. A newcomer syncs with a member of each before it votes, so the peers
+     * that answer must know of none either.
+     */
+    private boolean keepsSlot() {
+        return !censusAtLeave.isEmpty()
+                && knowsEveryVoter()
+                && census.all().stream().noneMatch(this::isNewcomer);
+    }
+
+    private boolean isNewcomer(CensusEntry entry) {
+        CensusEntry before = censusAtLeave.get(entry.member());
+        return entry.isVoter() && (before == null || !before.isVoter() || (entry.counts() && !before.counts()));
+    }
+
+    /** Peers of older releases, and those that resume in a vacant slot, vote before others have their entries. */
+    private boolean knowsEveryVoter() {
+        return !census.hasUnlisted() && count(peer -> peer.isRestarted && !census.hasSlot(peer.origin)) == 0;
+    }
+
+    /** Returns whether a peer has left, and no member that is known here could take its slot. */
+    boolean isSlotVacant(Origin peer) {
+        return census.hasLeft(peer) && knowsEveryVoter();
+    }
+
+    void linked(Origin peer) {
+        if (hasLeft()) {
+            lastPeers.add(peer);
+        }
+    }
+
+    /**
+     * Returns whether all members have left, so that those that still drain confirm a majority call among themselves. It
+     * then needs every linked one, and more than half of the {@link #lastPeers}, in case a link was lost to a partition.
+     */
+    boolean isAmongLeavers(Confirm call, Set<Origin> members) {
+        return hasLeft()
+                && call.majority()
+                && members.isEmpty()
+                && writers.expected() > 1
+                && census.absentVoters() == 0;
+    }
+
+    int neededAmongLeavers(int linked) {
+        return Math.max(linked + 1, Math.max(majority(), VoterSet.majorityOf(lastPeers.size() + 1)));
+    }
+
+    /** Returns whether a peer abstains only because it has left, like this member. */
+    boolean isFellowLeaver(Origin peer) {
+        CensusEntry entry = hasLeft() ? census.get(peer) : null;
+        return entry != null && entry.isVoter() && writers.hasEnded(peer);
+    }
+
+    /**
+     * Returns how many members a call needs, including this one. One that has left is ignored by the others, including those
+     * that have left too. It therefore needs all or a majority of the remaining members without counting itself,
+     * unless it {@link #keepsSlot keeps its slot}.
+     *
+     * @param isSlotVacant whether every peer that has voted reported {@link #isSlotVacant}
+     */
+    int needed(Confirm call, Set<Origin> members, boolean isSlotVacant) {
+        int needed = call.members().applyAsInt(call.majority() ? census.voters().size() : members.size());
+        if (!hasLeft() || !call.ofAll() || members.contains(self) || (call.majority() && isSlotVacant && keepsSlot())) {
+            return needed;
+        }
+        if (!call.majority()) {
+            return Math.max(needed, 1 + members.size());
+        }
+        VoterSet remaining =
+                census.voters().without(self::equals, knowsEveryVoter() ? Math.min(1, members.size()) : members.size());
+        return remaining.size() == 0 ? needed : Math.max(needed, 1 + remaining.majority());
+    }
+
+    int majority() {
+        return census.voters().majority();
+    }
+
+    /** Returns whether this member counts toward its own majority calls. */
+    boolean votes() {
+        return isRecovered() && (hasLeft() || mayVote());
+    }
+
+    /**
+     * Returns whether this member counts toward a peer's majority call. Both must agree on who counts, or a member and
+     * its replacement could each complete a majority.
+     *
+     * @param censusHash the hash of the peer's census; 0 if it has none
+     */
+    boolean votesFor(long censusHash) {
+        return isRecovered() && (censusHash == 0 || (censusHash == census.hash() && mayVote()));
+    }
+
+    long censusHash() {
+        return census.hash();
+    }
+
+    private boolean mayVote() {
+        return census.is(self, CensusEntry::mayVote) || !census.isInUse();
+    }
+
+    /** A peer that has left no longer counts toward the size, although its link may still be open. */
+    private int count(Predicate<Peer> condition) {
+        return (int) synced.values().stream()
+                .filter(peer -> condition.test(peer) && !census.hasLeft(peer.origin))
+                .count();
+    }
+}
