@@ -20,7 +20,7 @@ public final class MinorityException extends IllegalStateException {
 
     private static String of(Quorum quorum) {
         return quorum.present() > quorum.expected() / 2
-                ? " members, at most half of those that ran within the last hour and have not left,"
+                ? " members, at most half of those that ran together and have not left or been retired,"
                 : " of " + quorum.expected() + " expected members";
     }
 }

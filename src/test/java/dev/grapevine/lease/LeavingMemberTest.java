@@ -150,8 +150,8 @@ class LeavingMemberTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {3, 5})
-    void aLockLastsThroughTheDrainWhileAMinorityIsPaused(int size) {
+    @CsvSource({"3, 0", "5, 0", "3, 1"})
+    void aLockLastsThroughTheDrainWhileAMinorityIsPaused(int size, int joiners) {
         SimulatedCluster cluster = start(size, size);
         StepVerifier work = StepVerifier.create(cluster.node(0)
                         .leases(Replicas.majority())
@@ -165,6 +165,7 @@ class LeavingMemberTest {
             cluster.stall(member, SOON);
         }
         cluster.stop(0);
+        cluster.grow(size + joiners);
         cluster.advance(SOON);
 
         work.verify(ofSeconds(1));

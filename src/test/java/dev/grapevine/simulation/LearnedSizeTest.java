@@ -259,6 +259,7 @@ class LearnedSizeTest {
         assertThat(at.cluster.await(at.cluster.node(1).retireAbsentMembers(), DETECTED))
                 .isEqualTo(3);
         assertThat(at.confirms(0)).isTrue();
+        at.pass(Duration.ofSeconds(1));
         assertThat(at.cluster.node(0).currentQuorum().isMajority()).isTrue();
     }
 

@@ -215,7 +215,7 @@ final class LeaseScenario {
         for (int old : running()) {
             cluster.await(cluster.node(launch()).ready(), DEADLINE);
             kill(old);
-            load(Duration.ofSeconds(10).plus(upTo(10_000)));
+            load(upTo(random.nextBoolean() ? 100 : 10_000));
         }
         load(Duration.ofSeconds(40));
     }

@@ -316,18 +316,24 @@ public final class Census {
         int listed = listedVoters();
         votersBeforeSync = isSyncing.getAsBoolean() ? votersBeforeSync : listed;
         int seen = isInUse() ? Math.min(writers.recentPeak(), listed + unlisted.size()) : writers.recentPeak();
-        return new VoterSet(voters.members(), Math.max(writers.expected(), Math.max(votersBeforeSync, seen)));
+        int size = Math.max(Math.max(listed, writers.expected()), Math.max(votersBeforeSync, seen));
+        voters = size == voters.size() ? voters : new VoterSet(voters.members(), size);
+        return voters;
     }
 
     /** Returns how many members have a slot on record. */
     int listedVoters() {
         refresh();
-        return voters.size();
+        return voters.members().size();
     }
 
     /** Returns whether the absent voters could confirm writes among themselves. */
     boolean mayAbsentBeMajority() {
         return voters().isMajority(count(CensusEntry::counts));
+    }
+
+    boolean isHalfAbsent() {
+        return voters().intersectsEveryMajority(count(CensusEntry::counts));
     }
 
     /** Returns how many absent members may be the other side of a partition. */

@@ -240,7 +240,9 @@ final class CensusWriter {
         }
         boolean isOwn = entry.member().equals(self);
         write(entry.noteKey(), isOwn ? null : entry.value());
-        if (isOwn && !entry.equals(census.own())) { // a needless write could undo a concurrent removal
+        // A needless write could undo a concurrent removal. After a suspension, the hash must differ from that before
+        // it.
+        if (isOwn && !(entry.equals(census.own()) && census.is(self, CensusEntry::mayVote))) {
             write(entry.key(), entry.value());
         }
     }

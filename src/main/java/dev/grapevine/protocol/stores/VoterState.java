@@ -10,7 +10,7 @@ enum VoterState {
     RECOVERING,
     /** Like {@link #RECOVERING}, but the cluster is known to have continued without it. */
     RETURNING,
-    /** It has taken a slot, and waits until a member of every majority knows that. */
+    /** It has taken a slot, and waits until a majority knows that. */
     ANNOUNCING,
     /** It has taken a slot in a cluster with too few voters, such as a new one, and waits until all members know that. */
     FOUNDING,
@@ -23,7 +23,7 @@ enum VoterState {
         SLOT_AVAILABLE,
         /** Its previous run has given up its slot, or others have suspended, retired or replaced it. */
         SLOT_LOST,
-        /** It has synced with a member of every majority. */
+        /** It has synced with a majority of the voters. */
         SYNCED_WITH_VOTERS,
         /** It has synced with as many members as the cluster had. */
         SYNCED_WITH_ALL

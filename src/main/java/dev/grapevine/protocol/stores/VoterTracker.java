@@ -17,7 +17,7 @@ import java.util.function.Predicate;
 /**
  * Decides when this member may vote, and how many votes a call needs.
  *
- * <p>A member syncs twice before it votes, each time with a member of every majority. The first sync brings the confirmed
+ * <p>A member syncs twice before it votes, each time with a majority. The first sync brings the confirmed
  * writes (Liskov and Cowling, "Viewstamped Replication Revisited", 2012, section 4.3), and the member then takes a slot in
  * the {@link Census}. The second is with <i>informed</i> peers, whose census has that change. They vote only for callers
  * with the same census, so no majority of the earlier voter set remains.
@@ -150,7 +150,9 @@ final class VoterTracker {
         state = state.after(event);
         basis = votersOrPresent();
         informed.clear();
-        unlinked.clear();
+        if (state.hasTakenSlot()) {
+            unlinked.clear();
+        }
     }
 
     private boolean hasLostSlot() {
@@ -168,14 +170,25 @@ final class VoterTracker {
 
     private boolean hasSyncedWithVoters() {
         VoterSet current = census.voters();
-        VoterSet earlier = basis.without(census::hasLeft, writers.expected());
-        return current.intersectsEveryMajority(syncedVoters(current))
-                || (state == VoterState.ANNOUNCING && earlier.intersectsEveryMajority(syncedVoters(earlier)));
+        return switch (state) {
+            case ANNOUNCING ->
+                current.isMajority(syncedVoters(current))
+                        || isAdmittedBy(basis.without(census::hasLeft, writers.expected()));
+            case FOUNDING -> current.isMajority(syncedVoters(current));
+            default -> isAdmittedBy(current);
+        };
+    }
+
+    /** Half of the voters have every confirmed write, but must not give out a slot: the other half could do so too. */
+    private boolean isAdmittedBy(VoterSet voters) {
+        int peers = syncedVoters(voters);
+        return voters.contains(self) ? voters.intersectsEveryMajority(peers) : voters.isMajority(peers);
     }
 
     private int syncedVoters(VoterSet voters) {
         return count(peer -> peer.isRecovered
                 && isInformed(peer)
+                && writers.isPresent(peer.origin)
                 && (census.isUnlisted(peer.origin)
                         || !census.isInUse()
                         || (voters.contains(peer.origin) && census.is(peer.origin, CensusEntry::mayVote))));
@@ -183,7 +196,7 @@ final class VoterTracker {
 
     /** Only new members suggest that absent ones have crashed. Those that return suggest a partition. */
     private boolean hasSyncedWithAll() {
-        boolean mayBeOutvoted = census.mayAbsentBeMajority();
+        boolean mayBeOutvoted = census.isHalfAbsent();
         int members = 1
                 + count(peer -> isInformed(peer)
                         && (!mayBeOutvoted || census.is(peer.origin, entry -> entry.replacement() == null)));
@@ -206,7 +219,7 @@ final class VoterTracker {
     private boolean hasOutwaitedTheRest() {
         return census.isRestarted()
                 && census.absent().stream().allMatch(entry -> !entry.counts() || entry.isOverdue())
-                && !census.mayAbsentBeMajority()
+                && !census.isHalfAbsent()
                 && census.voters().isMajority(1 + count(Peer::isRestarted))
                 && 1 + count(this::isInformed) >= writers.present();
     }

@@ -72,6 +72,11 @@ public final class QuorumView {
                 >= VoterSet.majorityOf(Math.max(expected, members + absence().voters()));
     }
 
+    /** Returns whether the present members would be a majority if the absent voters were retired. */
+    public boolean isOutvoted(int members) {
+        return expected > 0 && members >= VoterSet.majorityOf(expected) && !isMajority(members, members);
+    }
+
     /** Returns the current quorum; fails if the expected size is not configured. */
     public Quorum current() {
         checkExpected();

@@ -59,7 +59,8 @@ final class MembershipPipeline {
             views.healthChanged(changed.health());
             observer.healthChanged(changed.health());
         } else if (effect instanceof Effect.AbsenceChanged changed) {
-            log.absenceChanged(changed);
+            log.absenceChanged(
+                    changed, views.quorum().isOutvoted(views.members().members().size()));
         } else if (effect instanceof Effect.LeaveConfirmed) {
             views.leaveConfirmed();
         } else {

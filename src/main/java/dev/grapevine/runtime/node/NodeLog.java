@@ -10,6 +10,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.runtime.cluster.MembershipLog;
+import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.runtime.link.RefusalLog;
 import java.time.Duration;
 import java.util.List;
@@ -41,6 +42,7 @@ final class NodeLog {
     private boolean last;
     private boolean awaitsMembers;
     private boolean reportedStale;
+    private boolean reportedOutvoted;
 
     /**
      * Creates the log of an unbound node.
@@ -185,7 +187,15 @@ final class NodeLog {
         }
     }
 
-    void absenceChanged(Effect.AbsenceChanged changed) {
+    void absenceChanged(Effect.AbsenceChanged changed, boolean isOutvoted) {
+        if (isOutvoted && !reportedOutvoted) {
+            log.warn(
+                    "{}: no majority without {} absent members; majority calls fail, and their jobs wait. {}",
+                    node,
+                    changed.voters(),
+                    QuorumView.ABSENT_VOTERS);
+        }
+        reportedOutvoted = isOutvoted;
         if (changed.mayBeStale() && !reportedStale) {
             reportedStale = true;
             log.info(

@@ -35,6 +35,13 @@ class CensusEntryTest {
     }
 
     @Test
+    void aRetirementFollowsTheBytesOfVersion1() {
+        assertThat(ENTRY.withRetirement(11).value()).isEqualTo(hex(VALUE + "000000000000000b"));
+        assertThat(CensusEntry.decode(hex(KEY), hex(VALUE + "000000000000000b")))
+                .isEqualTo(ENTRY.withRetirement(11));
+    }
+
+    @Test
     void otherVersionsAndForeignEntriesAreIgnored() {
         assertThat(CensusEntry.decode(hex(KEY), hex("02" + VALUE.substring(2)))).isNull();
         assertThat(CensusEntry.decode(hex(KEY), hex("01ff" + VALUE.substring(4))))

@@ -1,6 +1,8 @@
 package dev.grapevine.protocol.stores.replica;
 
 import dev.grapevine.membership.Origin;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -15,7 +17,7 @@ public record VoterSet(Set<Origin> members, int size) {
 
     /** Creates a set with at least {@code size} slots. */
     public VoterSet {
-        members = Set.copyOf(members);
+        members = Collections.unmodifiableSet(new HashSet<>(members));
         size = Math.max(size, members.size());
     }
 

@@ -1,0 +1,142 @@
+package dev.grapevine.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.replicated.Replicas;
+import dev.grapevine.storage.SyncPolicy;
+import java.time.Duration;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** How majorities recover from lost voters, by themselves or through an operator. */
+@NullMarked
+@Tag("ci")
+class VoterRetirementTest {
+
+    private static final Duration MINUTE = Duration.ofMinutes(1);
+
+    private static SimulatedClusterBuilder cluster(int members) {
+        return SimulatedCluster.builder().members(members).expectedMembers(3).seed(1);
+    }
+
+    @Test
+    void aMajorityRemainsWhenAMinorityIsKilledEveryMinute() {
+        CensusCluster at = new CensusCluster(cluster(9));
+        for (int size = 9; size > 2; size = size / 2 + 1) {
+            IntStream.range(size / 2 + 1, size).forEach(at.cluster::crash);
+            assertThat(at.confirms(0)).as("a majority of %d", size).isTrue();
+            at.pass(MINUTE);
+        }
+        assertThat(at.cluster.node(0).members()).hasSize(2);
+        assertThat(at.cluster.node(0).currentQuorum().isMajority()).isTrue();
+    }
+
+    @Test
+    void newMembersOnBothSidesOfAnEvenSplitGiveNeitherAMajority() {
+        CensusCluster at = new CensusCluster(cluster(6));
+        at.stop(4, 5);
+        at.cluster.partition(Set.of(0, 1, 4), Set.of(2, 3, 5));
+        at.pass(MINUTE);
+        at.start(4, 5);
+
+        assertThat(at.confirms(0)).isFalse();
+        assertThat(at.confirms(2)).isFalse();
+    }
+
+    @Test
+    void retiredMembersThatRestartInTheirDirectoriesFormNoSecondMajority() {
+        CensusCluster at = new CensusCluster(cluster(5).storage(SyncPolicy.ALWAYS));
+        at.crash(3, 4);
+        at.cluster.partition(Set.of(0, 1, 2), Set.of(3, 4));
+        at.start(3, 4);
+        at.pass(MINUTE);
+        at.cluster.heal();
+        at.cluster.partition(Set.of(0, 1), Set.of(2, 3, 4));
+        at.pass(MINUTE);
+
+        assertThat(at.confirms(0)).isTrue();
+        assertThat(at.cluster.node(3).members()).hasSize(3);
+        assertThat(at.catchesUp(3)).isFalse();
+    }
+
+    @Test
+    void aNewMemberDoesNotTakeRetiredOnesForTheReplacementsOfAMajority() {
+        CensusCluster at = new CensusCluster(cluster(5));
+        at.cluster.partition(Set.of(0, 1, 2), Set.of(3, 4));
+        at.pass(MINUTE);
+        at.cluster.heal();
+        at.cluster.partition(Set.of(1, 2), Set.of(0, 3, 4));
+        at.pass(MINUTE);
+        at.cluster.grow(6);
+        at.cluster.partition(Set.of(1, 2), Set.of(5));
+        at.pass(MINUTE);
+
+        assertThat(at.confirms(1)).isTrue();
+        assertThat(at.cluster.node(0).members()).hasSize(4);
+        assertThat(at.catchesUp(0)).isFalse();
+    }
+
+    @Test
+    void startingMembersDoNotRaiseTheMajority() {
+        CensusCluster at = new CensusCluster(cluster(3));
+        at.cluster.grow(7);
+        IntStream.range(3, 7)
+                .forEach(member -> at.cluster.partition(
+                        Set.of(member), IntStream.range(1, member).boxed().collect(Collectors.toSet())));
+        assertThat(at.cluster.runUntil(() -> at.cluster.node(0).members().size() == 7, MINUTE))
+                .isTrue();
+
+        assertThat(at.confirms(0)).isTrue();
+    }
+
+    @Test
+    void threeOfFiveAreAMajorityWhenTwoLeaveJustAfterTheFirstStart() {
+        Seeds.run("VoterRetirementTest", 100, seed -> {
+            SimulatedCluster cluster = cluster(5)
+                    .expectedMembers(5)
+                    .storage(SyncPolicy.ALWAYS)
+                    .seed(seed)
+                    .start();
+            cluster.awaitMembership(MINUTE);
+            var map = cluster.node(0).map("config", Codecs.utf8());
+            cluster.await(map.put("a", "1", Replicas.all(), MINUTE), MINUTE);
+            cluster.stop(2);
+            cluster.stop(3);
+            cluster.advance(Duration.ofSeconds(10));
+
+            cluster.await(map.put("a", "2", Replicas.majority(), CensusCluster.LIMIT), MINUTE);
+        });
+    }
+
+    @Test
+    void anOperatorEndsTheWaitForTheThirdAfterAPowerCut() {
+        CensusCluster at = new CensusCluster(cluster(3).storage(SyncPolicy.EVERY_SECOND));
+        at.cluster.faults().cutAllPower();
+        at.start(0, 1);
+
+        assertRecoversByRetiring(at, 1);
+    }
+
+    @Test
+    void anOperatorEndsTheWaitWhenOneOfTwoKilledMembersIsReplaced() {
+        CensusCluster at = new CensusCluster(cluster(3));
+        at.crash(1, 2);
+        at.start(1);
+
+        assertRecoversByRetiring(at, 2);
+    }
+
+    private static void assertRecoversByRetiring(CensusCluster at, int absent) {
+        assertThat(at.confirms(0)).isFalse();
+        assertThat(at.cluster.await(at.cluster.node(0).retireAbsentMembers(), MINUTE))
+                .isEqualTo(absent);
+        assertThat(at.confirms(1)).isTrue();
+        assertThat(at.cluster.await(at.cluster.node(1).retireAbsentMembers(), MINUTE))
+                .isZero();
+    }
+}
