@@ -276,6 +276,8 @@ public sealed interface Input {
         public enum What {
             /** The other replicas have all of this member's earlier writes. */
             WRITTEN,
+            /** {@link #WRITTEN} and then {@link #CAUGHT_UP}, in one round trip where that is equivalent. */
+            WRITTEN_THEN_READ,
             /** This member has all writes that the other replicas had at the request. */
             CAUGHT_UP,
             /** Both sides have all writes that either had at the request. */

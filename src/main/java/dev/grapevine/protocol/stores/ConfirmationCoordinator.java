@@ -252,6 +252,10 @@ final class ConfirmationCoordinator {
         int votes =
                 key == null ? by.size() : call.peers(members, call::isStored).size();
         boolean confirmed = read && votes + (call.wanted.majority() && !recovery.votes() ? 0 : 1) >= needed;
+        if (confirmed && needsSeparateRead(call, needed)) {
+            call.restartAsRead(lastQuery);
+            return false;
+        }
         if (verdict == null && confirmed && stores.journal().isConfirmable(call.position)) {
             verdict = Verdict.DONE;
         } else if (verdict == null && elapsed >= call.wanted.limit()) {
@@ -264,6 +268,17 @@ final class ConfirmationCoordinator {
             out.add(new Effect.Confirmed(call.wanted.id(), verdict, by, needed));
         }
         return verdict != null;
+    }
+
+    /**
+     * An answer that shows the writes is also a read that follows them. Several peers of a majority answer at different
+     * times, though: in between, a 0.4.0 member could write to the earlier one and read from the later one.
+     */
+    private boolean needsSeparateRead(PendingCall call, int needed) {
+        return call.wanted.what() == Confirm.What.WRITTEN_THEN_READ
+                && call.wanted.majority()
+                && !call.required.isEmpty()
+                && needed - (recovery.votes() ? 1 : 0) > 1;
     }
 
     private boolean hasRead(PendingCall call, int needed, Set<Origin> members, long elapsed) {

@@ -41,7 +41,7 @@ final class PendingCall {
     final long startedAt;
 
     /** Answers to queries up to this number may predate the call. */
-    final long lastEarlierQuery;
+    long lastEarlierQuery;
 
     /** The key of a write; null for other calls. */
     final @Nullable Bytes key;
@@ -85,16 +85,26 @@ final class PendingCall {
         }
     }
 
+    /** Continues as a plain read, which only answers to later queries satisfy. */
+    void restartAsRead(long lastQuery) {
+        lastEarlierQuery = lastQuery;
+        required.clear();
+        places.clear();
+    }
+
     void answered(Place place, DotSet there, boolean recovered, Time now) {
         Progress progress = at(place);
-        // Only the first answer counts, or a busy peer could never be caught up with.
-        if (progress.reported == null || (recovered && !progress.recovered)) {
+        DotSet needed = required.get(place.store);
+        boolean isNewlyStored = !progress.stored && needed != null && there.containsAll(needed);
+        // Only the first answer that qualifies counts, or a busy peer could never be caught up with.
+        if (progress.reported == null
+                || (recovered && !progress.recovered)
+                || (isNewlyStored && wanted.what() == Confirm.What.WRITTEN_THEN_READ)) {
             progress.reported = there;
             progress.recovered = recovered;
             progress.caughtUp = false;
         }
-        DotSet needed = required.get(place.store);
-        progress.stored |= needed != null && there.containsAll(needed);
+        progress.stored |= isNewlyStored;
         progress.answers++;
         progress.answeredAt = now.nanos();
     }

@@ -200,6 +200,12 @@ public final class Ingress implements PublishIngress, WriteIngress {
         }
     }
 
+    /** Returns whether writes still reach the peers. Runs on the event loop. */
+    public boolean acceptsWrites() {
+        Stages open = stages;
+        return open != null && !closed && !open.writes.hasEnded();
+    }
+
     /** Rejects further messages. Runs on the event loop. */
     public void endPublishing() {
         Objects.requireNonNull(stages).admission.end();

@@ -89,6 +89,10 @@ final class WriteQueue {
         ended = true;
     }
 
+    boolean hasEnded() {
+        return ended;
+    }
+
     /** Queues a write and returns its batch, which answers the caller exactly once, even if the event loop has stopped. */
     WriteBatch enqueue(PendingWrite write, boolean awaitsStorage, WriteBatch.Caller caller) {
         queuedBytes.addAndGet(write.weight());

@@ -2,11 +2,15 @@ package dev.grapevine.runtime.lease;
 
 import dev.grapevine.codec.Codec;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.leases.LeaseEffect;
+import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.runtime.store.StoreView;
 import java.util.List;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -15,6 +19,14 @@ import reactor.core.scheduler.Scheduler;
 public interface LeaseNode {
 
     <V> ReplicatedMap<String, V> map(String name, Codec<V> values, MapOptions<V> options);
+
+    StoreView claims();
+
+    /** Applies writes to the claims, unless the node has handed over its state. Runs on the event loop. */
+    void writeClaims(List<Input.Write> writes);
+
+    /** Must be subscribed to on the event loop, and terminates there. */
+    Mono<Void> confirmClaims(LeaseEffect.Confirm confirm);
 
     /** Returns the local member of a bound node. */
     Member self();
@@ -31,6 +43,9 @@ public interface LeaseNode {
 
     /** Returns the threads for user code, which may block. */
     Scheduler threads();
+
+    /** Runs tasks on as few of the {@link #threads} as they need. */
+    Executor signals();
 
     Lifecycle lifecycle();
 

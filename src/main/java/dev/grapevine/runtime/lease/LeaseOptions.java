@@ -1,15 +1,18 @@
 package dev.grapevine.runtime.lease;
 
+import dev.grapevine.protocol.leases.LeaseCore;
+import dev.grapevine.protocol.leases.LeaseTerms;
+import dev.grapevine.protocol.leases.LeaseTerms.Quorum;
 import dev.grapevine.replicated.Replicas;
 import java.time.Duration;
 
-/** The rule and the timing of a lease. All results are in nanoseconds. */
+/** The rule and the timing of a lease.  */
 record LeaseOptions(Replicas rule, Duration leaseTime) {
 
     static final Duration DEFAULT_LEASE_TIME = Duration.ofSeconds(10);
 
     /** The timeout of one confirmed read or write. */
-    static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
+    static final Duration CALL_TIMEOUT = Duration.ofNanos(LeaseCore.CALL_NANOS);
 
     LeaseOptions {
         if (!rule.isOfAll()) {
@@ -21,17 +24,7 @@ record LeaseOptions(Replicas rule, Duration leaseTime) {
         }
     }
 
-    long renewalInterval() {
-        return leaseTime.toNanos() / 5;
-    }
-
-    /** How long the holder trusts a confirmed write. The margin to {@link #expiry} covers different clock rates. */
-    long validity() {
-        return leaseTime.toNanos() / 100 * 85;
-    }
-
-    /** How long other members respect an unchanged claim. The rest of the lease time is for the takeover. */
-    long expiry() {
-        return leaseTime.toNanos() / 100 * 95;
+    LeaseTerms terms() {
+        return new LeaseTerms(rule.needsExpected() ? Quorum.MAJORITY : Quorum.ALL, leaseTime.toNanos());
     }
 }

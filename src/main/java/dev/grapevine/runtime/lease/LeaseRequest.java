@@ -1,17 +1,15 @@
 package dev.grapevine.runtime.lease;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import dev.grapevine.lease.Lease;
 import dev.grapevine.lease.LeaseException;
 import dev.grapevine.lease.LeaseLostException;
+import dev.grapevine.protocol.leases.LeaseTerms;
 import dev.grapevine.protocol.step.Time;
 import java.time.Duration;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import reactor.core.Disposable;
-import reactor.core.Disposables;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
@@ -23,12 +21,10 @@ final class LeaseRequest implements Lease {
 
     final LeaseName id;
     final LeaseOptions options;
+    final LeaseTerms terms;
 
     /** How long to wait for other holders, or null to wait indefinitely. */
     final @Nullable Duration wait;
-
-    /** The timeout of the wait, and later that of the lease. */
-    final Disposable.Swap timer = Disposables.swap();
 
     private final LeaseNode node;
     private final Sinks.Empty<Void> granted = Sinks.empty();
@@ -37,7 +33,8 @@ final class LeaseRequest implements Lease {
 
     private volatile long token;
     private volatile boolean isCancelled;
-    private volatile @Nullable Throwable renewalFailure;
+    private boolean isInvalidated;
+    private Supplier<@Nullable Throwable> renewalFailure = () -> null;
     private @Nullable LeaseLostException loss;
 
     /** The start of the last confirmed write, or null if the lease is not held. */
@@ -47,6 +44,7 @@ final class LeaseRequest implements Lease {
         this.node = node;
         this.id = id;
         this.options = options;
+        this.terms = options.terms();
         this.wait = wait;
     }
 
@@ -79,47 +77,44 @@ final class LeaseRequest implements Lease {
         if (confirmedAt == null) {
             return 0;
         }
-        long remaining = remaining(options, confirmedAt, node.now());
+        long remaining = terms.remaining(confirmedAt, node.now());
         if (remaining <= 0) {
-            lose("it was not renewed within " + NANOSECONDS.toMillis(options.validity()) + " ms, because "
-                    + options.rule() + " did not confirm or this process was paused");
+            lose(describeExpiry());
         }
         return remaining;
     }
 
-    /** Uses both clocks, since the monotonic one may stand still while a virtual machine is suspended. */
-    static long remaining(LeaseOptions options, Time confirmedAt, Time now) {
-        long byWallClock = MILLISECONDS.toNanos(now.wallMillis() - confirmedAt.wallMillis());
-        return options.validity() - Math.max(now.nanos() - confirmedAt.nanos(), byWallClock);
+    String describeExpiry() {
+        return "it was not renewed within " + NANOSECONDS.toMillis(terms.validity()) + " ms, because " + options.rule()
+                + " did not confirm or this process was paused";
     }
 
-    synchronized void grant(long token, Time claimedAt) {
+    synchronized void grant(long token, Time claimedAt, Supplier<@Nullable Throwable> renewalFailure) {
+        if (isInvalidated) {
+            return;
+        }
+        this.renewalFailure = renewalFailure;
         this.token = token;
         confirmedAt = claimedAt;
         signal(granted::tryEmitEmpty);
     }
 
     void refuse(LeaseException reason) {
-        timer.dispose();
         signal(() -> granted.tryEmitError(reason));
     }
 
-    /** A confirmation after the deadline does not revive the lease. */
-    synchronized void renewed(Time startedAt) {
-        renewalFailure = null;
+    /** Returns false after the deadline, since a lease is never revived. */
+    synchronized boolean renew(Time startedAt) {
         if (isHeld()) {
             confirmedAt = startedAt;
         }
-    }
-
-    void renewalFailed(Throwable error) {
-        renewalFailure = error;
+        return isHeld();
     }
 
     synchronized void lose(String reason) {
         if (confirmedAt != null) {
             confirmedAt = null;
-            loss = new LeaseLostException("Lost the " + id + ": " + reason, renewalFailure);
+            loss = new LeaseLostException("Lost the " + id + ": " + reason, renewalFailure.get());
             signal(lost::tryEmitEmpty);
         }
     }
@@ -130,7 +125,12 @@ final class LeaseRequest implements Lease {
         return loss;
     }
 
+    synchronized boolean isInvalidated() {
+        return isInvalidated;
+    }
+
     synchronized void invalidate() {
+        isInvalidated = true;
         confirmedAt = null;
     }
 
@@ -155,11 +155,7 @@ final class LeaseRequest implements Lease {
     }
 
     private void signal(Runnable signal) {
-        try {
-            node.threads().schedule(signal);
-        } catch (RejectedExecutionException stopped) {
-            signal.run();
-        }
+        node.signals().execute(signal);
     }
 
     @Override

@@ -1,20 +1,18 @@
 package dev.grapevine.runtime.lease;
 
-import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.lease.LeaseUnavailableException;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.leases.LeaseCore;
+import dev.grapevine.protocol.leases.LeaseTerms.Quorum;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.replicated.Replicas;
-import dev.grapevine.runtime.lease.Rivals.Entry;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -22,8 +20,6 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import reactor.core.Disposable;
-import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -34,20 +30,18 @@ public final class LeaseRuntime {
 
     private static final Logger log = LoggerFactory.getLogger(LeaseRuntime.class);
 
-    /** The limit of held and waiting requests. Each held lease costs a confirmed write per renewal. */
+    /** The limit of held and waiting requests. */
     static final int MAX_REQUESTS = 16_384;
 
-    private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(10);
-
-    private static final String STOPPING = "the node is stopping";
+    static final String STOPPING = "the node is stopping";
 
     private final LeaseNode node;
-    private final Map<String, LeaseContender> contenders = new ConcurrentHashMap<>();
     private final Set<LeaseRequest> requests = ConcurrentHashMap.newKeySet();
     private final Sinks.Empty<Void> resigned = Sinks.empty();
     private final Sinks.Empty<Void> stopped = Sinks.empty();
     private final AtomicInteger lostWhileLeaving = new AtomicInteger();
-    private volatile @Nullable ClaimTable table;
+    private @Nullable Quorum sweepRule;
+    private @Nullable LeaseLoop loop;
     private boolean hasLeftPeers;
 
     public LeaseRuntime(LeaseNode node) {
@@ -57,21 +51,25 @@ public final class LeaseRuntime {
     /** Returns a handle. The first call starts to observe the claims, and to remove unused ones under its rule. */
     public synchronized Leases leases(Replicas rule) {
         LeaseOptions options = new LeaseOptions(rule, LeaseOptions.DEFAULT_LEASE_TIME);
-        if (table == null) {
-            ClaimTable opened = new ClaimTable(node);
-            table = opened;
-            opened.changes()
-                    .filter(contenders::containsKey)
-                    .subscribe(prefix -> onEventLoop(() -> withContender(prefix, LeaseContender::advance)));
-            ticks(SWEEP_INTERVAL)
-                    .concatMap(tick -> Mono.defer(() -> opened.sweep(rule)).onErrorComplete(), 0)
-                    .subscribe();
+        if (sweepRule == null) {
+            sweepRule = options.terms().rule();
+            node.ready().onErrorComplete().subscribe(null, null, this::loop);
         }
         return new DefaultLeases(this, node, options);
     }
 
-    private ClaimTable table() {
-        return Objects.requireNonNull(table);
+    /** Starts the loop if necessary. Is empty before the bind. */
+    private synchronized Optional<LeaseLoop> loop() {
+        Scheduler eventLoop = node.eventLoop();
+        if (loop == null && eventLoop != null && sweepRule != null) {
+            loop = new LeaseLoop(node, eventLoop, sweepRule, this::isOrphaned);
+            loop.start(hasResigned());
+        }
+        return Optional.ofNullable(loop);
+    }
+
+    private void applyNow(Consumer<LeaseCore> input) {
+        loop().ifPresent(running -> running.applyNow(input));
     }
 
     /** Emits on user threads, from when the node is ready until it stops. Skips the ticks that are not requested. */
@@ -114,41 +112,24 @@ public final class LeaseRuntime {
             throw unavailable(request, "this member already holds or waits for " + MAX_REQUESTS + " leases");
         }
         requests.add(request);
-        Runnable add = () -> {
-            if (isClosed()) {
-                request.refuse(unavailable(request, STOPPING));
-            } else if (request.timer.isDisposed()) {
-                requests.remove(request); // its cancellation has overtaken it
-            } else {
-                contenders
-                        .computeIfAbsent(
-                                request.id.prefix(), prefix -> new LeaseContender(this, node, table(), request))
-                        .add(request);
-            }
-        };
-        if (isClosed() || !onEventLoop(add)) {
+        if (isClosed()) {
             throw unavailable(request, STOPPING);
+        }
+        if (request.isInvalidated()) {
+            requests.remove(request); // its cancellation has overtaken it
+        } else {
+            loop().orElseThrow().acquire(request);
         }
     }
 
-    private static LeaseUnavailableException unavailable(LeaseRequest request, String reason) {
+    static LeaseUnavailableException unavailable(LeaseRequest request, String reason) {
         return new LeaseUnavailableException("Cannot acquire the " + request.id + ": " + reason, null);
     }
 
     private Mono<Void> release(LeasedWork leased) {
         LeaseRequest request = leased.lease();
-        Runnable remove = () -> {
-            request.timer.dispose();
-            request.invalidate();
-            LeaseContender contender = contenders.get(request.id.prefix());
-            if (contender == null) {
-                request.markReleased();
-            } else {
-                contender.remove(request);
-            }
-        };
         return leased.returned()
-                .then(Mono.defer(() -> onEventLoop(remove) ? request.released() : Mono.empty()))
+                .then(Mono.defer(() -> remove(request)))
                 .takeUntilOther(stopped.asMono())
                 .doOnTerminate(() -> {
                     if (hasResigned() && request.loss() != null) {
@@ -159,80 +140,19 @@ public final class LeaseRuntime {
                 });
     }
 
-    private void withContender(String prefix, Consumer<LeaseContender> action) {
-        LeaseContender contender = contenders.get(prefix);
-        if (contender != null) {
-            action.accept(contender);
-        }
-    }
-
-    void retire(String prefix) {
-        contenders.remove(prefix);
+    private Mono<Void> remove(LeaseRequest request) {
+        request.invalidate();
+        loop().ifPresentOrElse(running -> running.release(request), request::markReleased);
+        return request.released();
     }
 
     /** Returns whether some member is known to hold a name, whether or not it is present. */
     boolean isHeld(LeaseName id) {
-        return holderEntry(id.prefix()) != null;
+        return loop().flatMap(running -> running.otherHolder(id)).isPresent();
     }
 
     Optional<Member> holder(LeaseName id) {
-        if (node.eventLoop() == null) {
-            return Optional.empty();
-        }
-        String prefix = id.prefix();
-        LeaseContender own = contenders.get(prefix);
-        if (own != null && own.holds()) {
-            return Optional.of(node.self());
-        }
-        return Optional.ofNullable(holderEntry(prefix)).flatMap(entry -> owner(prefix, entry));
-    }
-
-    private @Nullable Entry holderEntry(String prefix) {
-        Entry blocker = table().rivals(
-                        prefix, ClaimTable.key(prefix, node.self().origin()))
-                .blocker(node.now().nanos());
-        return blocker != null && blocker.isHeld() ? blocker : null;
-    }
-
-    private Optional<Member> owner(String prefix, Entry entry) {
-        return node.members().stream()
-                .filter(member -> entry.key().equals(ClaimTable.key(prefix, member.origin())))
-                .findFirst();
-    }
-
-    String describeOwner(String prefix, Entry entry) {
-        return owner(prefix, entry)
-                .map(member -> LogSanitizer.sanitize(member.name()))
-                .orElse("a member that is stopping or has failed");
-    }
-
-    /** Subscribes to a map operation, and passes its result to the event loop. */
-    <T> void call(Mono<T> operation, Consumer<? super @Nullable T> onSuccess, Consumer<? super Throwable> onError) {
-        operation
-                .singleOptional()
-                .subscribe(
-                        result -> onEventLoop(() -> onSuccess.accept(result.orElse(null))),
-                        error -> onEventLoop(() -> onError.accept(error)));
-    }
-
-    Disposable after(long nanos, Runnable task) {
-        try {
-            return eventLoop().schedule(task, Math.max(0, nanos), TimeUnit.NANOSECONDS);
-        } catch (RejectedExecutionException hasStopped) {
-            return Disposables.disposed();
-        }
-    }
-
-    private boolean onEventLoop(Runnable task) {
-        Scheduler eventLoop = node.eventLoop();
-        try {
-            if (eventLoop != null) {
-                eventLoop.schedule(task);
-            }
-            return eventLoop != null;
-        } catch (RejectedExecutionException hasStopped) {
-            return false;
-        }
+        return loop().flatMap(running -> running.holder(id));
     }
 
     private Scheduler eventLoop() {
@@ -255,11 +175,12 @@ public final class LeaseRuntime {
     /** Ends the leaders' terms and the schedules; other leases serve the calls in flight. Runs on the event loop. */
     public void leave() {
         hasLeftPeers = node.members().size() > 1;
+        applyNow(LeaseCore::leave);
         resigned.tryEmitEmpty();
     }
 
     /** Members that have left ask each other only for a majority of several. Otherwise only the last one may acquire. */
-    boolean isOrphaned(Replicas rule) {
+    private boolean isOrphaned(Replicas rule) {
         return hasLeftPeers && node.members().isEmpty() && !(rule.needsExpected() && node.expectedMembers() > 1);
     }
 
@@ -271,7 +192,7 @@ public final class LeaseRuntime {
     /** Cancels the remaining calls, and counts them and those that lost their lease since the leave. Runs on the event loop. */
     public int abort() {
         int open = requests.size() + lostWhileLeaving.get();
-        contenders.values().forEach(contender -> contender.abort(STOPPING));
+        applyNow(LeaseCore::abort);
         return open;
     }
 
@@ -279,6 +200,9 @@ public final class LeaseRuntime {
     public void stop() {
         resigned.tryEmitEmpty();
         abort();
+        requests.stream()
+                .filter(request -> !request.wasGranted())
+                .forEach(request -> request.refuse(unavailable(request, STOPPING)));
         if (!requests.isEmpty()) {
             log.warn(
                     "{}: stopped with {} leases whose work has not ended; they expire after their lease time",

@@ -3,20 +3,59 @@ package dev.grapevine.runtime.node;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.leases.LeaseCore;
+import dev.grapevine.protocol.leases.LeaseEffect;
+import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Input.Confirm.What;
 import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.replicated.MapOptions;
+import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.runtime.lease.LeaseNode;
+import dev.grapevine.runtime.store.ConfirmationTracker;
+import dev.grapevine.runtime.store.StoreView;
+import dev.grapevine.runtime.support.TaskDispatcher;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /** Presents a node's components to its leases. */
-public record LeaseNodeAdapter(NodeComponents node, DataTypeFactory dataTypes, Supplier<Mono<Void>> readiness)
+public record LeaseNodeAdapter(
+        NodeComponents node, DataTypeFactory dataTypes, Supplier<Mono<Void>> readiness, Executor signals)
         implements LeaseNode {
+
+    public LeaseNodeAdapter(NodeComponents node, DataTypeFactory dataTypes, Supplier<Mono<Void>> readiness) {
+        this(node, dataTypes, readiness, new TaskDispatcher(node.calls().threads(), Integer.MAX_VALUE));
+    }
+
+    @Override
+    public StoreView claims() {
+        return node.views().stores().of(LeaseCore.STORE);
+    }
+
+    @Override
+    public void writeClaims(List<Input.Write> writes) {
+        if (node.ingress().acceptsWrites()) {
+            node.commands().accept(new Input.Writes(LeaseCore.STORE, writes));
+        }
+    }
+
+    @Override
+    public Mono<Void> confirmClaims(LeaseEffect.Confirm confirm) {
+        ConfirmationTracker tracker = node.views().confirmations();
+        Duration timeout = Duration.ofNanos(confirm.timeout());
+        What what = confirm.reads() ? What.WRITTEN_THEN_READ : What.WRITTEN;
+        return switch (confirm.quorum()) {
+            case MAJORITY -> tracker.await(LeaseCore.STORE, Replicas.majority(), timeout, what);
+            case ALL -> tracker.await(LeaseCore.STORE, Replicas.all(), timeout, what);
+            case HALF -> tracker.await(LeaseCore.STORE, present -> (present + 1) / 2, timeout, what);
+        };
+    }
 
     @Override
     public <V> ReplicatedMap<String, V> map(String name, Codec<V> values, MapOptions<V> options) {

@@ -5,26 +5,34 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.lease.ScheduledRun.Status;
+import dev.grapevine.protocol.leases.Claim;
 import java.time.Instant;
 import java.util.HexFormat;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /** Claims and task records are stored, and shared with neighbouring versions. */
 class LeaseFormatTest {
 
     private static <T> void assertFormat(Codec<T> codec, T value, String hex) {
+        assertFormat(codec::encode, codec::decode, value, hex);
+    }
+
+    private static <T> void assertFormat(Function<T, Bytes> encode, Function<Bytes, ?> decode, T value, String hex) {
         byte[] bytes = HexFormat.of().parseHex(hex.replace(" ", "") + "ff");
 
-        assertThat(codec.encode(value)).isEqualTo(Bytes.wrap(bytes, 0, bytes.length - 1));
-        assertThat(codec.decode(Bytes.wrap(bytes))).as("with a later field").isEqualTo(value);
+        assertThat(encode.apply(value)).isEqualTo(Bytes.wrap(bytes, 0, bytes.length - 1));
+        assertThat(decode.apply(Bytes.wrap(bytes))).as("with a later field").isEqualTo(value);
     }
 
     @Test
     void aClaimKeepsItsFormat() {
+        String first = "03 0000000000000001 0000000000000002 0000000000000004 0000000000000005";
+        assertFormat(Claim::encode, Claim::decode, new Claim(Claim.State.HELD, 1, 2, 4, 5, 5), first);
         assertFormat(
-                Claim.CODEC,
-                new Claim(Claim.State.HELD, 1, 2, 4, 5),
-                "03 0000000000000001 0000000000000002 0000000000000004 0000000000000005");
+                Claim::encode, Claim::decode, new Claim(Claim.State.HELD, 1, 2, 4, 5, 3), first + "0000000000000003");
+        assertThat(Claim.decode(Bytes.EMPTY)).isNull();
+        assertThat(Claim.decode(Bytes.utf8(first))).isNull();
         assertThat(new LeaseName(LeaseName.Kind.LOCK, "a/b").prefix()).isEqualTo("l3:a/b/");
     }
 

@@ -1,23 +1,24 @@
-package dev.grapevine.runtime.lease;
+package dev.grapevine.protocol.leases;
 
-import dev.grapevine.runtime.lease.Claim.State;
+import dev.grapevine.protocol.leases.Claim.State;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The other members' entries for one name, and the decisions that follow from them. Pure. */
+/** The other members' entries for one name, and the decisions that follow from them. */
 record Rivals(List<Entry> entries) {
 
     /**
-     * A claim as this member has observed it.
+     * A claim as this member has observed it, by its monotonic clock.
      *
-     * @param seenAt when this member first saw this version, by its monotonic clock
+     * @param seenAt when this member first saw this version
+     * @param lifetime how long after that it is live
      * @param isPassedOver whether it is a waiting member that did not take its turn
      */
-    record Entry(String key, Claim claim, long seenAt, boolean isPassedOver) {
+    record Entry(ClaimKey key, Claim claim, long seenAt, long lifetime, boolean isPassedOver) {
 
         long remaining(long now) {
-            return claim.expiry() - (now - seenAt);
+            return lifetime - (now - seenAt);
         }
 
         boolean isHeld() {
@@ -51,12 +52,12 @@ record Rivals(List<Entry> entries) {
     }
 
     /** Returns the waiting members that come before a ticket, or all of them for the ticket 0. */
-    List<Entry> waitingBefore(long ticket, String key) {
+    List<Entry> waitingBefore(long ticket, String owner) {
         return entries.stream()
                 .filter(entry -> entry.claim.state() == State.WAITING && !entry.isPassedOver)
                 .filter(entry -> ticket == 0
                         || entry.claim.ticket() < ticket
-                        || (entry.claim.ticket() == ticket && entry.key.compareTo(key) < 0))
+                        || (entry.claim.ticket() == ticket && entry.key.owner().compareTo(owner) < 0))
                 .toList();
     }
 }

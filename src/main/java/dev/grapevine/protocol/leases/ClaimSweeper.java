@@ -1,0 +1,62 @@
+package dev.grapevine.protocol.leases;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import dev.grapevine.protocol.leases.Claim.State;
+import dev.grapevine.protocol.leases.LeaseCore.Outcome;
+import dev.grapevine.protocol.leases.LeaseTerms.Quorum;
+import dev.grapevine.protocol.leases.Rivals.Entry;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+
+/** Removes the entries that are no longer needed, after confirming the highest of their tokens as the floor. */
+record ClaimSweeper(ClaimTable table, LeaseAgenda agenda, Quorum rule) {
+
+    private static final long INTERVAL = SECONDS.toNanos(10);
+    private static final long OWN_RETENTION = SECONDS.toNanos(5);
+    private static final long FOREIGN_RETENTION = SECONDS.toNanos(30);
+    private static final int REMOVALS_PER_STEP = 256;
+
+    void schedule() {
+        agenda.timer().set(INTERVAL, this::sweep);
+    }
+
+    private void sweep() {
+        List<Entry> unused = new ArrayList<>(table.all().filter(this::isUnused).toList());
+        if (unused.size() < 2 && table.named(ClaimTable.FLOOR).containsAll(unused)) {
+            schedule();
+            return;
+        }
+        long floor = Math.max(table.floor(), new Rivals(unused).highestToken());
+        ClaimKey key = new ClaimKey(ClaimTable.FLOOR, Long.toString(floor));
+        unused.addAll(table.named(ClaimTable.FLOOR));
+        unused.removeIf(entry -> entry.key().equals(key));
+        table.write(key, new Claim(State.RELEASED, floor, 0, 0, 0, 0));
+        agenda.confirm(
+                rule, false, outcome -> remove((outcome == Outcome.FAILED ? List.<Entry>of() : unused).iterator()));
+    }
+
+    /** Ignores heartbeats: a member that was cut off from them would remove claims that are still in use. */
+    private boolean isUnused(Entry entry) {
+        boolean isOwnRelease =
+                entry.claim().state() == State.RELEASED && entry.key().owner().equals(table.self);
+        return isOwnRelease
+                ? agenda.nanos() - entry.seenAt() >= OWN_RETENTION
+                : entry.remaining(agenda.nanos()) <= -FOREIGN_RETENTION;
+    }
+
+    private void remove(Iterator<Entry> unused) {
+        for (int i = 0; i < REMOVALS_PER_STEP && unused.hasNext(); i++) {
+            Entry entry = unused.next();
+            if (entry.claim().equals(table.get(entry.key()))) {
+                table.write(entry.key(), null);
+            }
+        }
+        if (unused.hasNext()) {
+            agenda.timer().set(1, () -> remove(unused));
+        } else {
+            schedule();
+        }
+    }
+}

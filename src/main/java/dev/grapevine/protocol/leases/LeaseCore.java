@@ -1,0 +1,140 @@
+package dev.grapevine.protocol.leases;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import dev.grapevine.protocol.leases.LeaseTerms.Quorum;
+import dev.grapevine.protocol.leases.Rivals.Entry;
+import dev.grapevine.protocol.step.Time;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The protocol core of leases: a single-threaded state machine without a clock or I/O of its own. A step {@linkplain
+ * #begin begins} with the time and the changes of the store, takes any number of inputs, and {@linkplain #end ends} with
+ * its effects.
+ */
+public final class LeaseCore {
+
+    public static final String STORE = "grapevine.leases";
+
+    /** The timeout of one confirmed read or write. */
+    public static final long CALL_NANOS = SECONDS.toNanos(3);
+
+    /** How long a request may take, after its wait, to learn whether the lease is held. */
+    public static final long DECISION_NANOS = SECONDS.toNanos(5);
+
+    private static final int REWRITES_PER_RENEWAL = 256;
+
+    /**
+     * A request for a lease.
+     *
+     * @param name see {@link ClaimKey#name}
+     * @param maxWait how long to wait for other holders, in nanoseconds
+     */
+    public record Request(long id, String name, LeaseTerms terms, long maxWait) {
+        public static final long INDEFINITELY = Long.MAX_VALUE;
+    }
+
+    /** The result of a {@link LeaseEffect.Confirm}. */
+    public enum Outcome {
+        CONFIRMED,
+        /** Confirmed without the members that have left like this one, so it allows no acquisition. */
+        ORPHANED,
+        FAILED
+    }
+
+    private final LeaseAgenda agenda;
+    private final ClaimTable table;
+    private final LeaseRenewer renewer;
+    private final Map<String, LeaseContender> contenders = new LinkedHashMap<>();
+
+    /** Creates the core of the {@linkplain ClaimKey#owner owner} {@code self}, which removes unused entries under a rule. */
+    public LeaseCore(String self, Quorum sweepRule, Time now) {
+        this(self, sweepRule, REWRITES_PER_RENEWAL, now);
+    }
+
+    LeaseCore(String self, Quorum sweepRule, int rewritesPerRenewal, Time now) {
+        this.agenda = new LeaseAgenda(now);
+        this.table = new ClaimTable(self, agenda);
+        this.renewer = new LeaseRenewer(table, agenda, rewritesPerRenewal);
+        new ClaimSweeper(table, agenda, sweepRule).schedule();
+    }
+
+    /** Begins a step with all changes of the local replica since the last one. */
+    public void begin(List<LeaseEffect.Write> changes, Time now) {
+        agenda.now = now;
+        Set<LeaseContender> affected = new LinkedHashSet<>();
+        for (LeaseEffect.Write change : changes) {
+            LeaseContender contender = contenders.get(change.key().name());
+            if (table.observe(change.key(), change.claim()) && contender != null) {
+                affected.add(contender);
+            }
+        }
+        affected.forEach(LeaseContender::advance);
+    }
+
+    /** Queues a request, which must be released even if it is refused. */
+    public void acquire(Request request) {
+        contenders
+                .computeIfAbsent(
+                        request.name(),
+                        name -> new LeaseContender(request, table, agenda, renewer, () -> contenders.remove(name)))
+                .add(request);
+    }
+
+    /** Ends a request in any state. */
+    public void release(Request request) {
+        LeaseContender contender = contenders.get(request.name());
+        if (contender == null) {
+            agenda.emit(new LeaseEffect.Released(request.id()));
+        } else {
+            contender.remove(request);
+        }
+    }
+
+    /** Stops renewing a lease whose holder saw its deadline pass before the last renewal reached it. */
+    public void expired(Request request) {
+        LeaseContender contender = contenders.get(request.name());
+        if (contender != null) {
+            contender.expired(request);
+        }
+    }
+
+    /** Reports a confirmation that ended before this step began. */
+    public void confirmed(long id, Outcome outcome) {
+        agenda.confirmed(id, outcome);
+    }
+
+    /** Prepares this member's leave. The step's effects must be applied before the leave is announced. */
+    public void leave() {
+        renewer.leave();
+    }
+
+    /** Refuses the waiting requests, and loses the leases. */
+    public void abort() {
+        contenders.values().forEach(LeaseContender::abort);
+    }
+
+    /** Ends the step. Its writes precede its other effects. */
+    public List<LeaseEffect> end() {
+        return agenda.endStep();
+    }
+
+    /** Returns the nanoseconds from the last step until another is needed, or {@link Long#MAX_VALUE}. */
+    public long untilStep() {
+        return agenda.untilTimer();
+    }
+
+    /** Returns the other owner that holds a name, given its current entries. May be called on any thread. */
+    public @Nullable String holder(Map<ClaimKey, Claim> claims, long now) {
+        List<Entry> entries = new ArrayList<>();
+        claims.forEach((key, claim) -> entries.add(table.observed(key, claim, now)));
+        Entry blocker = table.rivals(entries).blocker(now);
+        return blocker != null && blocker.isHeld() ? blocker.key().owner() : null;
+    }
+}
