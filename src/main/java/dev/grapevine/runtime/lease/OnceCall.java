@@ -4,6 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.lease.LeaseHeldException;
 import dev.grapevine.lease.LeaseLostException;
 import dev.grapevine.lease.LeaseUnavailableException;
+import dev.grapevine.protocol.leases.LeaseCore;
 import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
@@ -105,7 +106,7 @@ final class OnceCall {
     }
 
     private Mono<Boolean> awaitOtherCaller() {
-        if (leases.node().now().nanos() - startedAt >= LeaseContender.DECISION_NANOS) {
+        if (leases.node().now().nanos() - startedAt >= LeaseCore.DECISION_NANOS) {
             return Mono.error(unavailable(
                     "an earlier caller has not reported whether it received true. Its member is slow, unreachable or has"
                             + " crashed",

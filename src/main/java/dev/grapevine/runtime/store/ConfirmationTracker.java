@@ -63,7 +63,7 @@ public final class ConfirmationTracker {
      * @param condition what to wait for
      * @return a {@code Mono} that completes, or fails with {@link NotConfirmedException}
      */
-    Mono<Void> await(String store, Replicas replicas, Duration timeout, What condition) {
+    public Mono<Void> await(String store, Replicas replicas, Duration timeout, What condition) {
         check(replicas, timeout);
         return await(store, replicas, timeout, condition, request -> request);
     }
@@ -159,7 +159,7 @@ public final class ConfirmationTracker {
                 .collect(Collectors.joining(", "));
         String summary =
                 switch (call.condition) {
-                    case WRITTEN ->
+                    case WRITTEN, WRITTEN_THEN_READ ->
                         "The write to map '" + call.store
                                 + "' was applied locally and will replicate, but was not confirmed";
                     case CAUGHT_UP -> "Map '" + call.store + "' did not catch up";
