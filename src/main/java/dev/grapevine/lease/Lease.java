@@ -22,7 +22,7 @@ public interface Lease {
      * Returns whether the lease is still held. Blocking work should check this between its steps. The answer can be
      * outdated by the time it is used, so it does not replace the {@linkplain #token() token}.
      *
-     * @return false from the holder's deadline, or the cancellation or end of the work, on
+     * @return false from the holder's deadline, the cancellation of the call, or the end of the work, on
      */
     boolean isValid();
 }

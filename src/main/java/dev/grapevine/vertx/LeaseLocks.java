@@ -65,7 +65,7 @@ final class LeaseLocks {
             };
             leases.run(name, Duration.ofMillis(Math.max(0, timeoutMillis)), lease -> {
                         acquired.tryEmitValue(new LeasedLock(lease, release));
-                        return released.asMono();
+                        return released.asMono().or(closed.asMono());
                     })
                     .takeUntilOther(closed.asMono())
                     .doOnTerminate(ended::tryEmitEmpty)

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 
 /** Leases over sockets and on real threads. */
@@ -35,6 +36,11 @@ class BlockingWorkTest {
 
     private Leases at(int member) {
         return cluster.node(member).leases(Replicas.all());
+    }
+
+    /** With a grace period of one second. */
+    private Leases brieflyAt(int member) {
+        return at(member).withLeaseTime(Duration.ofSeconds(2));
     }
 
     @Test
@@ -56,7 +62,7 @@ class BlockingWorkTest {
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch interrupted = new CountDownLatch(1);
         Semaphore cleanup = new Semaphore(0);
-        Mono<Boolean> inner = at(0).tryRun(isNested ? "b" : "a", lease -> {
+        Mono<Boolean> inner = brieflyAt(0).tryRun(isNested ? "b" : "a", lease -> {
             started.countDown();
             try {
                 new CountDownLatch(1).await();
@@ -66,14 +72,15 @@ class BlockingWorkTest {
             cleanup.acquireUninterruptibly();
             return Mono.empty();
         });
-        Disposable call = (isNested ? at(0).tryRun("a", lease -> inner) : inner).subscribe();
+        Disposable call = (isNested ? brieflyAt(0).tryRun("a", lease -> inner) : inner).subscribe();
         assertThat(Await.opened(started)).isTrue();
 
         call.dispose();
 
         assertThat(Await.opened(interrupted)).isTrue();
-        assertThat(at(1).tryRun("a", lease -> Mono.empty()).block(Await.PATIENCE))
-                .isFalse();
+        StepVerifier.create(at(1).run("a", Duration.ofMillis(1_200), Mono::just))
+                .expectError(LeaseHeldException.class)
+                .verify(Await.PATIENCE);
         cleanup.release();
         assertThat(at(1).run("a", Await.PATIENCE, lease -> Mono.just("free")).block())
                 .isEqualTo("free");
@@ -83,7 +90,8 @@ class BlockingWorkTest {
     @Tag("ci")
     void cancelledWorkThatOnlyPollsItsLeaseEnds() {
         CountDownLatch started = new CountDownLatch(1);
-        at(0).lead(
+        brieflyAt(0)
+                .lead(
                         "a",
                         lease -> Mono.fromRunnable(() -> {
                             started.countDown();
@@ -98,6 +106,39 @@ class BlockingWorkTest {
 
         assertThat(at(1).run("a", Await.PATIENCE, lease -> Mono.just("free")).block())
                 .isEqualTo("free");
+    }
+
+    @Test
+    void workOnAnotherSchedulerKeepsItsLockAfterItsCallerCancels() {
+        CountDownLatch started = new CountDownLatch(1);
+        Semaphore statement = new Semaphore(0);
+        Mono<Object> work = Mono.fromRunnable(() -> {
+                    started.countDown();
+                    statement.acquireUninterruptibly();
+                })
+                .subscribeOn(Schedulers.boundedElastic());
+        Disposable call = at(0).tryRun("a", lease -> work).subscribe();
+        assertThat(Await.opened(started)).isTrue();
+
+        call.dispose();
+
+        StepVerifier.create(at(1).run("a", Duration.ofMillis(200), Mono::just).doOnTerminate(statement::release))
+                .expectError(LeaseHeldException.class)
+                .verify(Await.PATIENCE);
+        assertThat(at(1).run("a", Await.PATIENCE, lease -> Mono.just("free")).block())
+                .isEqualTo("free");
+    }
+
+    @Test
+    void workThatBlocksOnItsOwnLockIsRefused() {
+        Mono<Lease> same = at(0).run("a", Duration.ofHours(1), Mono::just);
+        Mono<Lease> other = at(0).run("b", Await.PATIENCE, lease -> Mono.fromCallable(same::block));
+
+        for (Mono<Lease> inner : List.of(same, other)) {
+            StepVerifier.create(at(0).tryRun("a", lease -> Mono.fromCallable(inner::block)))
+                    .expectErrorSatisfies(error -> assertThat(error).hasMessageContaining("not reentrant"))
+                    .verify(Await.PATIENCE);
+        }
     }
 
     @Test
@@ -125,7 +166,7 @@ class BlockingWorkTest {
     void callsThatAreCancelledAtAnyPointLeaveTheLeaseFree() {
         Flux.range(0, TestScale.size(300, 3_000))
                 .flatMap(
-                        i -> at(i % 3)
+                        i -> brieflyAt(i % 3)
                                 .run("a" + i % 5, Await.PATIENCE, lease -> Mono.never())
                                 .take(Duration.ofNanos(i % 50 * 100_000L)),
                         8)

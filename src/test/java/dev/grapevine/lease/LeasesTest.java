@@ -33,6 +33,7 @@ import reactor.test.StepVerifier;
 class LeasesTest {
 
     private static final Duration SOON = ofSeconds(30);
+    private static final Duration GRACE_PERIOD = ofSeconds(5);
 
     private final SimulatedCluster cluster =
             SimulatedCluster.builder().members(3).expectedMembers(3).seed(7).start();
@@ -99,11 +100,13 @@ class LeasesTest {
     }
 
     @Test
-    void aGracefulStopHandsOverWithinASecond() {
+    void aGracefulStopHandsOverAfterTheGracePeriod() {
         electFirstMember();
 
         cluster.stop(0);
-        cluster.advance(ofSeconds(1));
+        cluster.advance(ofMillis(4_900));
+        assertThat(leading).isEmpty();
+        cluster.advance(ofMillis(200));
 
         assertThat(leading).hasSize(1).doesNotContain(0);
         assertThat(terms.get(1).token()).isGreaterThan(terms.get(0).token());
@@ -166,7 +169,7 @@ class LeasesTest {
         cluster.grow(4);
         cluster.awaitMembership(SOON);
         cluster.stop(successor);
-        cluster.advance(ofSeconds(3));
+        cluster.advance(GRACE_PERIOD.plusSeconds(3));
 
         assertThat(leading).containsExactly(0);
         assertThat(seen)
@@ -252,7 +255,8 @@ class LeasesTest {
                 .hasMessage("The lease 'a' is held by node-0");
         assertThat(cluster.time().minus(start)).isBetween(ofSeconds(2), ofMillis(2_100));
         assertThat(failure(at(1).tryRun("b", outer -> at(1).run("b", Duration.ZERO, inner -> Mono.empty()))))
-                .hasMessage("The lease 'b' is held by this member");
+                .hasMessage(
+                        "The lease 'b' is held by the work in which this call is nested, and leases are not reentrant");
     }
 
     @Test
@@ -279,6 +283,7 @@ class LeasesTest {
         cluster.advance(ofSeconds(1));
         cluster.crash(1);
         first.dispose();
+        cluster.advance(GRACE_PERIOD);
         Duration start = cluster.time();
 
         await(at(2).run("a", SOON, lease -> Mono.empty()).repeat(20).then());
@@ -297,7 +302,7 @@ class LeasesTest {
                 })))
                 .hasRootCauseMessage("missing");
         await(at(2).run("a", Duration.ZERO, lease -> Mono.never()).takeUntilOther(after(ofSeconds(1))));
-        cluster.advance(ofMillis(100));
+        cluster.advance(GRACE_PERIOD.multipliedBy(2).plusMillis(100));
 
         assertThat(await(at(0).tryRun("a", lease -> Mono.empty()))).isTrue();
     }
@@ -328,6 +333,7 @@ class LeasesTest {
                 at(0).run("brief", SOON, lease -> after(ofSeconds(15))).cache();
         Mono<Object> endless = at(0).run("a", SOON, lease -> Mono.never()).cache();
         Mono.when(brief, endless.onErrorComplete()).subscribe();
+        at(1).holder("a"); // starts to observe the claims
         cluster.advance(ofSeconds(1));
 
         cluster.stop(0);
@@ -335,6 +341,7 @@ class LeasesTest {
 
         assertThat(await(brief)).isZero();
         assertThat(failure(endless)).isInstanceOf(LeaseLostException.class).hasMessageContaining("stopping");
+        cluster.advance(GRACE_PERIOD);
         assertThat(await(at(1).tryRun("a", lease -> Mono.empty()))).isTrue();
         assertThat(failure(at(0).tryRun("a", lease -> Mono.empty()))).isInstanceOf(LeaseUnavailableException.class);
     }

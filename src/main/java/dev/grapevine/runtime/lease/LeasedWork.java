@@ -1,42 +1,214 @@
 package dev.grapevine.runtime.lease;
 
 import dev.grapevine.lease.Lease;
+import dev.grapevine.lease.LeaseHeldException;
 import dev.grapevine.lease.LeaseLostException;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
+import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
+import reactor.core.Disposable;
+import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.FluxSink;
 import reactor.core.publisher.Mono;
-import reactor.core.publisher.Operators;
 import reactor.core.publisher.Sinks;
-import reactor.util.context.ContextView;
+import reactor.util.context.Context;
 
 /**
- * Ties the work of one request to its lease. User code that blocks its subscribing thread is interrupted on
- * cancellation, and keeps the lease until it returns, and with it the leases that enclose it.
+ * Ties the work of one request to its lease, and to the leases that enclose it.
+ *
+ * <p>Reactor does not report when cancelled work has ended, so that keeps its leases for a grace period, and for as long
+ * as it blocks its subscribing thread. To avoid that wait, a lock's work first gets the same period to end by itself.
  */
 final class LeasedWork {
 
+    private static final Duration MAX_GRACE_PERIOD = Duration.ofSeconds(5);
+    private static final int MAX_CAUSES = 16;
+
+    /** The work that this thread is subscribing to, since {@code block()} passes on no context. */
+    private static final ThreadLocal<@Nullable LeasedWork> CURRENT = new ThreadLocal<>();
+
+    private final LeaseRuntime runtime;
     private final LeaseRequest lease;
     private final @Nullable LeasedWork enclosing;
+    private final boolean isAwaitedByEnclosing;
+
+    /** The nested calls that are over for their callers, and not yet released. */
     private final Set<LeasedWork> nested = new LinkedHashSet<>();
+
     private final Sinks.Empty<Void> returned = Sinks.empty();
-    private final Sinks.Empty<Void> fatal = Sinks.empty();
+    private final Sinks.Empty<Void> settled = Sinks.empty();
     private @Nullable Thread subscribing;
-    private boolean isInterrupted;
+    private boolean hasStarted;
+    private volatile @Nullable Disposable running;
     private volatile boolean isCancelled;
 
-    LeasedWork(LeaseRequest lease, ContextView context) {
+    LeasedWork(LeaseRuntime runtime, LeaseRequest lease, CoreSubscriber<?> caller) {
+        this.runtime = runtime;
         this.lease = lease;
-        this.enclosing = context.<LeasedWork>getOrEmpty(LeasedWork.class).orElse(null);
+        LeasedWork current = CURRENT.get();
+        this.enclosing = caller.currentContext()
+                .<LeasedWork>getOrEmpty(LeasedWork.class)
+                .orElseGet(() -> current != null && CallerInspector.isBlocking() ? current : null);
+        this.isAwaitedByEnclosing = enclosing != null && !CallerInspector.isDetached(caller);
+    }
+
+    static Duration gracePeriod(LeaseOptions options) {
+        return Collections.min(List.of(options.leaseTime().dividedBy(2), MAX_GRACE_PERIOD));
+    }
+
+    LeaseRequest lease() {
+        return lease;
+    }
+
+    /** Throws if the holder of the name waits for this request. */
+    void refuseReentry() {
+        LeasedWork inner = this;
+        while (inner.isAwaitedByEnclosing && inner.enclosing != null && inner.enclosing.running != null) {
+            inner = inner.enclosing;
+            if (inner.runtime.equals(runtime) && inner.lease.id.equals(lease.id)) {
+                throw new LeaseHeldException("The " + lease.id
+                        + " is held by the work in which this call is nested, and leases are not reentrant");
+            }
+        }
+    }
+
+    /** Subscribes to the body once the lease is granted. Fails with {@link LeaseLostException} if the lease ends first. */
+    <T> Flux<T> guard(Publisher<T> body) {
+        // Cached, so that a loss also cancels work whose caller has gone.
+        Mono<Void> lost = lease.lost().doOnSuccess(none -> cancel()).cache();
+        return lease.granted().thenMany(Flux.from(body).takeUntilOther(lost)).concatWith(Mono.defer(() -> {
+            LeaseLostException loss = lease.loss();
+            return loss == null ? Mono.empty() : Mono.error(loss);
+        }));
+    }
+
+    /** Runs user code, at most once within {@link #guard}. How it terminates without a valid lease is no result. */
+    <T> Flux<T> invoke(Function<? super Lease, ? extends Publisher<? extends T>> work) {
+        Flux<T> invocation = Flux.defer(() -> Flux.from(Objects.requireNonNull(
+                work.apply(lease), () -> "The work of the " + lease.id + " returned null instead of a Publisher")));
+        return Flux.create(sink -> {
+            WorkSubscriber<T> subscriber = new WorkSubscriber<>(sink);
+            if (!enter(subscriber)) {
+                return;
+            }
+            try {
+                invocation.onErrorComplete(error -> isCancelled).subscribe(subscriber);
+            } catch (VirtualMachineError | LinkageError error) {
+                // Reactor rethrows these without a signal, which would leave the lease renewed indefinitely.
+                subscriber.dispose();
+                subscriber.hookOnError(
+                        new IllegalStateException("The work of the " + lease.id + " threw " + error, error));
+            } finally {
+                exit();
+                returned.tryEmitEmpty();
+            }
+        });
+    }
+
+    private synchronized boolean enter(Disposable subscriber) {
+        hasStarted = lease.isValid();
+        if (hasStarted) {
+            running = subscriber;
+            subscribing = Thread.currentThread();
+            CURRENT.set(this);
+        }
+        return hasStarted;
+    }
+
+    private synchronized void exit() {
+        CURRENT.remove();
+        subscribing = null;
+        if (isCancelled) {
+            Thread.interrupted();
+        }
+    }
+
+    /** Ends the work, for which nobody waits any longer. Leaders and tasks are cancelled to stop them, so immediately. */
+    void end() {
+        synchronized (this) {
+            lease.cancel();
+        }
         if (enclosing != null) {
             enclosing.setNested(this, true);
         }
+        boolean isLock = lease.id.kind() == LeaseName.Kind.LOCK && lease.wait != null;
+        if ((enclosing != null && enclosing.isCancelled) || (running != null && !isLock)) {
+            cancel();
+        } else if (running != null) {
+            runtime.delay(gracePeriod(lease.options))
+                    .doOnSuccess(none -> cancel())
+                    .takeUntilOther(settled.asMono())
+                    .subscribe();
+        }
+    }
+
+    private void cancel() {
+        Disposable subscriber;
+        synchronized (this) {
+            lease.cancel();
+            isCancelled = true;
+            subscriber = takeRunning();
+        }
+        if (subscriber != null) {
+            settleLater();
+            subscriber.dispose(); // first, so that the work cannot retry after the interrupt
+            interrupt();
+        }
+        nested().forEach(LeasedWork::cancel);
+    }
+
+    private synchronized void interrupt() {
+        if (subscribing != null && !subscribing.equals(Thread.currentThread())) {
+            subscribing.interrupt();
+        }
+    }
+
+    /** Decides the race between the work's termination and its cancellation. */
+    private synchronized @Nullable Disposable takeRunning() {
+        Disposable subscriber = running;
+        running = null;
+        return subscriber;
+    }
+
+    /** A node that cannot wait any longer leaves a claim that lasts for the grace period. */
+    private void settleLater() {
+        runtime.aborted().or(runtime.delay(gracePeriod(lease.options))).subscribe(null, null, settled::tryEmitEmpty);
+    }
+
+    /** After {@link #end}, completes when the work does not block its subscribing thread. */
+    synchronized Mono<Void> returned() {
+        return hasStarted ? returned.asMono() : Mono.empty();
+    }
+
+    /** After {@link #end}, completes when the lease may be released. */
+    synchronized Mono<Void> settled() {
+        return hasStarted
+                ? returned()
+                        .then(settled.asMono())
+                        .thenMany(Flux.defer(() -> Flux.fromIterable(nested())))
+                        .concatMap(LeasedWork::settled)
+                        .then()
+                : Mono.empty();
+    }
+
+    void released() {
+        if (enclosing != null) {
+            enclosing.setNested(this, false);
+        }
+    }
+
+    private synchronized List<LeasedWork> nested() {
+        return List.copyOf(nested);
     }
 
     private synchronized void setNested(LeasedWork work, boolean isNested) {
@@ -47,101 +219,58 @@ final class LeasedWork {
         }
     }
 
-    void released() {
-        if (enclosing != null) {
-            enclosing.setNested(this, false);
+    private static boolean isTimeout(Throwable error) {
+        Throwable cause = error;
+        for (int depth = 0; depth < MAX_CAUSES && cause != null && !(cause instanceof TimeoutException); depth++) {
+            cause = cause.getCause();
         }
+        return cause instanceof TimeoutException;
     }
 
-    LeaseRequest lease() {
-        return lease;
-    }
+    /** Passes on the caller's demand, but not its cancellation. */
+    private final class WorkSubscriber<T> extends BaseSubscriber<T> {
 
-    /** Subscribes to the body once the lease is granted. Fails with {@link LeaseLostException} if the lease ends first. */
-    <T> Flux<T> guard(Publisher<T> body) {
-        return lease.granted()
-                .thenMany(Flux.from(body).takeUntilOther(lease.lost().doOnSuccess(none -> cancel())))
-                .concatWith(Mono.defer(() -> {
-                    LeaseLostException loss = lease.loss();
-                    return loss == null ? Mono.empty() : Mono.error(loss);
-                }));
-    }
+        private final FluxSink<T> sink;
+        private final Context context;
 
-    /** Runs user code, at most once within {@link #guard}. How it terminates after its cancellation is no result. */
-    <T> Flux<T> invoke(Function<? super Lease, ? extends Publisher<? extends T>> work) {
-        Flux<T> invocation = Flux.<T>defer(() -> Flux.from(Objects.requireNonNull(
-                        work.apply(lease),
-                        () -> "The work of the " + lease.id + " returned null instead of a Publisher")))
-                .contextWrite(context -> context.put(LeasedWork.class, this));
-        return new InterruptibleFlux<>(invocation.onErrorComplete(error -> hasEnded()))
-                .takeUntilOther(fatal.asMono())
-                .concatWith(Mono.defer(() -> hasEnded() ? Mono.never() : Mono.empty()));
-    }
-
-    private boolean hasEnded() {
-        return isCancelled || !lease.isValid();
-    }
-
-    synchronized void cancel() {
-        lease.cancel();
-        isCancelled = true;
-        if (subscribing != null && !subscribing.equals(Thread.currentThread())) {
-            isInterrupted = true;
-            subscribing.interrupt();
-        }
-    }
-
-    /** Completes when no user code, here or under a nested lease, blocks its subscribing thread or can still start. */
-    Mono<Void> returned() {
-        Mono<Void> own;
-        List<LeasedWork> inner;
-        synchronized (this) {
-            isCancelled = true;
-            own = subscribing == null ? Mono.empty() : returned.asMono();
-            inner = List.copyOf(nested);
-        }
-        return own.and(Flux.fromIterable(inner).concatMap(LeasedWork::returnedIfCancelled));
-    }
-
-    /** Nested work that was not cancelled with this one has been detached from it, as by {@code cache()}. */
-    private Mono<Void> returnedIfCancelled() {
-        return isCancelled ? returned() : Mono.empty();
-    }
-
-    private synchronized boolean enter() {
-        subscribing = hasEnded() ? null : Thread.currentThread();
-        return subscribing != null;
-    }
-
-    private synchronized void exit() {
-        subscribing = null;
-        if (isInterrupted) {
-            Thread.interrupted();
-        }
-    }
-
-    private final class InterruptibleFlux<T> extends Flux<T> {
-
-        private final Flux<T> source;
-
-        InterruptibleFlux(Flux<T> source) {
-            this.source = source;
+        WorkSubscriber(FluxSink<T> sink) {
+            this.sink = sink;
+            this.context = Context.of(sink.contextView()).put(LeasedWork.class, LeasedWork.this);
         }
 
         @Override
-        public void subscribe(CoreSubscriber<? super T> subscriber) {
-            if (!enter()) {
-                Operators.complete(subscriber);
-                return;
-            }
-            try {
-                source.subscribe(subscriber);
-            } catch (VirtualMachineError | LinkageError error) {
-                // Reactor rethrows these without a signal, which would leave the lease renewed indefinitely.
-                fatal.tryEmitError(new IllegalStateException("The work of the " + lease.id + " threw " + error, error));
-            } finally {
-                exit();
-                returned.tryEmitEmpty();
+        public Context currentContext() {
+            return context;
+        }
+
+        @Override
+        protected void hookOnSubscribe(Subscription subscription) {
+            sink.onRequest(this::request);
+        }
+
+        @Override
+        protected void hookOnNext(T value) {
+            sink.next(value);
+        }
+
+        @Override
+        protected void hookOnComplete() {
+            terminate(settled::tryEmitEmpty, sink::complete);
+        }
+
+        /** A timeout within the work has cancelled a part of it. */
+        @Override
+        protected void hookOnError(Throwable error) {
+
+            terminate(isTimeout(error) ? LeasedWork.this::settleLater : settled::tryEmitEmpty, () -> sink.error(error));
+        }
+
+        private void terminate(Runnable settle, Runnable signal) {
+            if (takeRunning() != null) {
+                settle.run();
+                if (lease.isValid()) {
+                    signal.run();
+                }
             }
         }
     }

@@ -1,0 +1,269 @@
+package dev.grapevine.lease;
+
+import static java.time.Duration.ofHours;
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.replicated.Replicas;
+import dev.grapevine.simulation.SimulatedCluster;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.test.StepVerifier;
+
+/** Cancelled and nested work. */
+@NullMarked
+@Tag("ci")
+class WorkUnderLeaseTest {
+
+    private static final Duration SOON = ofSeconds(40);
+
+    private final SimulatedCluster cluster =
+            SimulatedCluster.builder().members(3).expectedMembers(3).seed(7).start();
+    private final List<Duration> cancellations = new ArrayList<>();
+    private final Mono<Long> endless = Mono.<Long>never().doOnCancel(() -> cancellations.add(elapsed()));
+    private final Duration start;
+    private int acting;
+    private int mostActing;
+
+    WorkUnderLeaseTest() {
+        cluster.awaitMembership(SOON);
+        cluster.advance(ofSeconds(3));
+        start = cluster.time();
+    }
+
+    private Leases at(int member) {
+        return cluster.node(member).leases(Replicas.majority());
+    }
+
+    private <T> Mono<T> locked(String name, Mono<T> work) {
+        return at(0).run(name, SOON, lease -> work);
+    }
+
+    private Duration elapsed() {
+        return cluster.time().minus(start);
+    }
+
+    private Mono<Long> after(Duration delay) {
+        return Mono.delay(delay, cluster.scheduler());
+    }
+
+    /** Goes on after a cancellation, like a JDBC statement or a commit. */
+    private Mono<Long> statement(Duration length) {
+        return Mono.defer(() -> {
+            mostActing = Math.max(mostActing, ++acting);
+            return after(length).doOnNext(done -> acting--).cache();
+        });
+    }
+
+    private void cancelAfterASecond(Mono<?> call) {
+        Disposable caller = call.subscribe();
+        cluster.advance(ofSeconds(1));
+        caller.dispose();
+    }
+
+    private Duration successorStart(int member) {
+        return cluster.await(at(member).<Duration>run("a", SOON, lease -> Mono.just(elapsed())), SOON);
+    }
+
+    private Throwable failure(Mono<?> call) {
+        return cluster.await(call.then(Mono.<Throwable>empty()).onErrorResume(Mono::just), SOON);
+    }
+
+    private static void assertAt(int second, Duration time) {
+        assertThat(time).isBetween(ofSeconds(second), ofSeconds(second).plusMillis(300));
+    }
+
+    private void assertCancelledAt(int second) {
+        assertThat(cancellations).singleElement().satisfies(time -> assertAt(second, time));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aCancelledCallersLockIsReleasedWhenItsWorkEnds(int successor) {
+        cancelAfterASecond(locked("a", statement(ofSeconds(3))));
+
+        assertAt(3, successorStart(successor));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 1", "10, 5", "3600, 5"})
+    void endlessWorkIsCancelledAfterOneGracePeriodAndReleasedAfterAnother(int leaseTime, int grace) {
+        cancelAfterASecond(at(0).withLeaseTime(ofSeconds(leaseTime)).tryRun("a", lease -> endless));
+
+        assertAt(1 + 2 * grace, successorStart(1));
+        assertCancelledAt(1 + grace);
+    }
+
+    @Test
+    void aTimeoutWithinTheWorkFailsImmediatelyAndKeepsTheLock() {
+        assertThat(failure(locked("a", endless.timeout(after(ofSeconds(1)))))).isInstanceOf(TimeoutException.class);
+
+        assertAt(1, elapsed());
+        assertAt(6, successorStart(1));
+    }
+
+    @Test
+    void aHotLockKeepsItsRateWhenEveryCallerCancels() {
+        for (int i = 0; i < 60; i++) {
+            List<Lease> granted = new ArrayList<>();
+            Disposable caller = at(i % 3)
+                    .run("a", SOON, lease -> {
+                        granted.add(lease);
+                        return statement(ofMillis(100));
+                    })
+                    .subscribe();
+            assertThat(cluster.runUntil(() -> !granted.isEmpty(), SOON)).isTrue();
+            caller.dispose();
+        }
+
+        assertThat(mostActing).isOne();
+        assertThat(elapsed()).isLessThan(ofSeconds(8));
+    }
+
+    @Test
+    void aLeadersLastBatchEndsBeforeItsSuccessorsFirst() {
+        for (int member = 0; member < 2; member++) {
+            at(member).lead("a", lease -> statement(ofSeconds(4)).repeat()).subscribe();
+            cluster.advance(ofMillis(500));
+        }
+
+        cluster.stop(0);
+        cluster.advance(ofSeconds(6));
+
+        assertThat(acting).isOne();
+        assertThat(mostActing).isOne();
+    }
+
+    @Test
+    void aLeaderEmitsOnlyOnDemand() {
+        List<Integer> produced = new ArrayList<>();
+
+        StepVerifier.create(at(0).<Integer>lead("a", lease -> Flux.range(0, 100).doOnNext(produced::add)), 2)
+                .then(() -> cluster.advance(ofSeconds(1)))
+                .expectNext(0, 1)
+                .thenCancel()
+                .verify(SOON);
+
+        assertThat(produced).hasSize(2);
+    }
+
+    @Test
+    void workCancelledAtTheDrainTimeoutKeepsItsLockWithoutDelayingTheStop() {
+        at(0).withLeaseTime(ofHours(1))
+                .tryRun("a", lease -> endless)
+                .onErrorComplete()
+                .subscribe();
+        at(1).holder("a");
+        cluster.advance(ofSeconds(1));
+
+        cluster.await(cluster.node(0).stop(), SOON);
+
+        assertCancelledAt(21);
+        assertAt(21, elapsed());
+        assertAt(26, successorStart(1));
+    }
+
+    @Test
+    void aRunCancelledAtTheDrainTimeoutEndsBeforeTheNext() {
+        for (int member = 0; member < 2; member++) {
+            at(member)
+                    .schedule("a", Schedule.fixedRate(ofSeconds(1)), (lease, planned) -> statement(ofSeconds(27)))
+                    .subscribe();
+            cluster.advance(ofSeconds(2));
+        }
+
+        cluster.stop(0);
+        cluster.advance(SOON);
+
+        assertThat(acting).isOne();
+        assertThat(mostActing).isOne();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLossCancelsImmediatelyAndALocalWaiterWaitsForTheGracePeriod(boolean hasCallerGone) {
+        Disposable caller = locked("a", locked("b", endless))
+                .onErrorComplete(LeaseLostException.class)
+                .subscribe();
+        cluster.advance(ofSeconds(1));
+        if (hasCallerGone) {
+            caller.dispose();
+        }
+
+        cluster.faults().clock(0, ofSeconds(30)); // noticed at the next renewal
+        cluster.advance(ofMillis(1_500));
+
+        assertThat(caller.isDisposed()).isTrue();
+        assertCancelledAt(2);
+        assertAt(7, successorStart(0));
+    }
+
+    @Test
+    void nestingDoesNotAddGracePeriods() {
+        cancelAfterASecond(locked("a", locked("b", locked("c", endless))));
+
+        assertAt(11, successorStart(1));
+        assertCancelledAt(6);
+    }
+
+    @Test
+    void aLockOutlastsTheNestedCallThatItsWorkCancelled() {
+        cluster.await(locked("a", locked("b", statement(ofSeconds(3))).or(after(ofSeconds(1)))), SOON);
+
+        assertAt(1, elapsed());
+        assertAt(3, successorStart(1));
+    }
+
+    @Test
+    void aNestedLockOfTheSameNameFailsImmediately() {
+        Mono<Long> same = locked("a", endless);
+
+        for (Mono<?> call : List.of(
+                locked("a", same),
+                locked("a", locked("b", after(ofMillis(1)).flatMap(tick -> same).retry(1))),
+                locked("a", at(0).lead("a", lease -> endless).then()),
+                at(0).tryRun("a", lease -> same),
+                at(0).lead("a", lease -> same).then())) {
+            assertThat(failure(call)).isInstanceOf(LeaseHeldException.class).hasMessageContaining("not reentrant");
+        }
+        assertThat(cluster.await(locked("a", at(0).tryRun("a", lease -> endless)), SOON))
+                .isFalse();
+        assertThat(cluster.await(locked("a", at(0).once("a", SOON)), SOON)).isTrue();
+        assertThat(elapsed()).isLessThan(ofSeconds(1));
+    }
+
+    @Test
+    void detachedAndLaterCallsOfTheSameNameTakeTheirTurns() {
+        List<String> results = new ArrayList<>();
+        Mono<String> same = locked("a", Mono.just("ran")).doOnNext(results::add);
+
+        locked("a", Mono.deferContextual(context -> {
+                    same.subscribe();
+                    same.contextWrite(context).subscribe();
+                    Mono.fromFuture(same.contextWrite(context).toFuture()).subscribe();
+                    locked("b", same).contextWrite(context).subscribe();
+                    return after(ofSeconds(2))
+                            .then(same)
+                            .cache()
+                            .then()
+                            .or(after(ofSeconds(1)).then());
+                }))
+                .then(same)
+                .subscribe();
+        cluster.advance(ofSeconds(3));
+
+        assertThat(results).hasSize(6);
+    }
+}
