@@ -111,6 +111,11 @@ final class ClaimTable {
         write(key, new Claim(state, token, ++version, ticket, terms.expiry(heartbeatSpan), terms.expiry()));
     }
 
+    /** Writes a held claim that no heartbeat renews. */
+    void holdFor(ClaimKey key, long token, long expiry) {
+        write(key, new Claim(State.HELD, token, ++version, 0, expiry, expiry));
+    }
+
     void write(ClaimKey key, @Nullable Claim claim) {
         observe(key, claim);
         agenda.write(new LeaseEffect.Write(key, claim));

@@ -52,6 +52,8 @@ final class LeaseContender {
     /** Whether a confirmation, or the backoff after its failure, is pending. */
     private boolean isBusy;
 
+    private boolean isAborted;
+
     private boolean isFailing;
     private long lastToken;
     private long ticket;
@@ -115,6 +117,7 @@ final class LeaseContender {
     void abort() {
         refuse(queue.keySet(), Reason.STOPPING);
         if (held != null) {
+            isAborted = true;
             held.lose(Reason.STOPPING);
         }
     }
@@ -232,6 +235,11 @@ final class LeaseContender {
     /** After the release, a {@code tryRun} on any member finds the lease free. A loss is reported without that wait. */
     private void release(HeldClaim claim, Request request) {
         LeaseEffect released = new LeaseEffect.Released(request.id());
+        if (isAborted) { // a stopping node cannot wait for its cancelled work, so the others do
+            table.holdFor(key, lastToken, claim.terms.gracePeriod());
+            agenda.emit(released);
+            return;
+        }
         boolean isValid = claim.checkValid();
         Request next = next();
         if (isValid && next != null && claim.canPassTo(next, lastToken + 1)) {

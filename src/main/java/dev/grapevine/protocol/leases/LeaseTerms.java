@@ -34,6 +34,11 @@ public record LeaseTerms(Quorum rule, long leaseTime) {
         return expiry() + heartbeatSpan / 85 * 95;
     }
 
+    /** How long cancelled work keeps its lease. */
+    public long gracePeriod() {
+        return Math.min(leaseTime / 2, MILLISECONDS.toNanos(5_000));
+    }
+
     /** Uses both clocks, since the monotonic one may stand still while a virtual machine is suspended. */
     public long remaining(Time confirmedAt, Time now) {
         long byWallClock = MILLISECONDS.toNanos(now.wallMillis() - confirmedAt.wallMillis());

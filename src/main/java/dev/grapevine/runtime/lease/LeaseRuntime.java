@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -20,8 +21,10 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Operators;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 
@@ -38,6 +41,7 @@ public final class LeaseRuntime {
     private final LeaseNode node;
     private final Set<LeaseRequest> requests = ConcurrentHashMap.newKeySet();
     private final Sinks.Empty<Void> resigned = Sinks.empty();
+    private final Sinks.Empty<Void> aborted = Sinks.empty();
     private final Sinks.Empty<Void> stopped = Sinks.empty();
     private final AtomicInteger lostWhileLeaving = new AtomicInteger();
     private @Nullable Quorum sweepRule;
@@ -91,17 +95,20 @@ public final class LeaseRuntime {
                 .then();
     }
 
-    /** Runs a body under the lease of a new request, and terminates after its release. */
+    /** Runs a body under the lease of a new request. Terminates after the release, unless that waits for cancelled work. */
     <T> Flux<T> hold(LeaseRequest request, Function<LeasedWork, Publisher<T>> body) {
-        return Flux.deferContextual(context -> Flux.usingWhen(
-                Mono.fromSupplier(() -> new LeasedWork(request, context)),
-                leased -> Mono.fromRunnable(() -> submit(request)).thenMany(leased.guard(body.apply(leased))),
-                this::release,
-                (leased, error) -> release(leased),
-                leased -> {
-                    leased.cancel();
-                    return release(leased);
-                }));
+        return Flux.from(subscriber -> {
+            CoreSubscriber<? super T> caller = Operators.toCoreSubscriber(subscriber);
+            Flux.usingWhen(
+                            Mono.just(new LeasedWork(this, request, caller)),
+                            leased -> Mono.fromRunnable(() -> {
+                                        leased.refuseReentry();
+                                        submit(request);
+                                    })
+                                    .thenMany(leased.guard(body.apply(leased))),
+                            this::end)
+                    .subscribe(caller);
+        });
     }
 
     private void submit(LeaseRequest request) {
@@ -126,10 +133,21 @@ public final class LeaseRuntime {
         return new LeaseUnavailableException("Cannot acquire the " + request.id + ": " + reason, null);
     }
 
+    private Mono<Void> end(LeasedWork leased) {
+        leased.end();
+        return leased.returned().takeUntilOther(stopped.asMono()).then(Mono.defer(() -> {
+            CompletableFuture<?> settled = leased.settled().toFuture();
+            if (settled.isDone()) {
+                return release(leased);
+            }
+            Mono.fromFuture(settled).then(release(leased)).subscribe();
+            return Mono.empty();
+        }));
+    }
+
     private Mono<Void> release(LeasedWork leased) {
         LeaseRequest request = leased.lease();
-        return leased.returned()
-                .then(Mono.defer(() -> remove(request)))
+        return Mono.defer(() -> remove(request))
                 .takeUntilOther(stopped.asMono())
                 .doOnTerminate(() -> {
                     if (hasResigned() && request.loss() != null) {
@@ -164,6 +182,11 @@ public final class LeaseRuntime {
         return resigned.asMono().publishOn(node.threads()).onErrorComplete();
     }
 
+    /** Completes when a shutdown has ended the remaining leases. */
+    Mono<Void> aborted() {
+        return aborted.asMono();
+    }
+
     boolean hasResigned() {
         return node.lifecycle().hasReached(Phase.LEAVING);
     }
@@ -193,6 +216,7 @@ public final class LeaseRuntime {
     public int abort() {
         int open = requests.size() + lostWhileLeaving.get();
         applyNow(LeaseCore::abort);
+        aborted.tryEmitEmpty();
         return open;
     }
 

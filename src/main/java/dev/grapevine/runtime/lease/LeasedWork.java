@@ -4,7 +4,6 @@ import dev.grapevine.lease.Lease;
 import dev.grapevine.lease.LeaseHeldException;
 import dev.grapevine.lease.LeaseLostException;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -31,7 +30,6 @@ import reactor.util.context.Context;
  */
 final class LeasedWork {
 
-    private static final Duration MAX_GRACE_PERIOD = Duration.ofSeconds(5);
     private static final int MAX_CAUSES = 16;
 
     /** The work that this thread is subscribing to, since {@code block()} passes on no context. */
@@ -62,8 +60,8 @@ final class LeasedWork {
         this.isAwaitedByEnclosing = enclosing != null && !CallerInspector.isDetached(caller);
     }
 
-    static Duration gracePeriod(LeaseOptions options) {
-        return Collections.min(List.of(options.leaseTime().dividedBy(2), MAX_GRACE_PERIOD));
+    private Mono<Void> gracePeriod() {
+        return runtime.delay(Duration.ofNanos(lease.terms.gracePeriod()));
     }
 
     LeaseRequest lease() {
@@ -145,7 +143,7 @@ final class LeasedWork {
         if ((enclosing != null && enclosing.isCancelled) || (running != null && !isLock)) {
             cancel();
         } else if (running != null) {
-            runtime.delay(gracePeriod(lease.options))
+            gracePeriod()
                     .doOnSuccess(none -> cancel())
                     .takeUntilOther(settled.asMono())
                     .subscribe();
@@ -182,7 +180,7 @@ final class LeasedWork {
 
     /** A node that cannot wait any longer leaves a claim that lasts for the grace period. */
     private void settleLater() {
-        runtime.aborted().or(runtime.delay(gracePeriod(lease.options))).subscribe(null, null, settled::tryEmitEmpty);
+        runtime.aborted().or(gracePeriod()).subscribe(null, null, settled::tryEmitEmpty);
     }
 
     /** After {@link #end}, completes when the work does not block its subscribing thread. */
