@@ -18,8 +18,10 @@ import reactor.core.publisher.Mono;
  * leases.lead("importer", lease -> importer.run(lease.token())).subscribe();
  * }</pre>
  *
- * <p>A lease belongs to a subscription, and is not reentrant. It is renewed while the work runs, and released when the
- * work completes, fails or is cancelled. If it cannot be renewed, the work is cancelled before another member can hold
+ * <p>A lease belongs to a subscription, and is not reentrant: a nested call for the same name is refused immediately.
+ * It is renewed while the work runs, and released when the work completes or fails. Work that is cancelled or times out
+ * keeps it for a grace period, and that of {@code run} and {@code tryRun} first gets as long to end by itself.
+ * If it cannot be renewed, the work is cancelled before another member can hold
  * it. No lease stops a process that is paused, or a request that is already in flight: a resource that must not be
  * changed by a former holder has to check the {@linkplain Lease#token() fencing token}.
  *
