@@ -1337,6 +1337,7 @@
         <jgroups.version>5.5.2.Final</jgroups.version>
         <jnats.version>2.26.4</jnats.version>
         <pekko.version>1.4.0</pekko.version>
+        <redisson.version>4.8.0</redisson.version>
         <scalecube.version>2.7.10</scalecube.version>
       </properties>
       <dependencies>
@@ -1354,6 +1355,12 @@
         <dependency>
           <groupId>io.lettuce</groupId>
           <artifactId>lettuce-core</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.redisson</groupId>
+          <artifactId>redisson</artifactId>
+          <version>${redisson.version}</version>
           <scope>test</scope>
         </dependency>
         <dependency>

@@ -38,13 +38,17 @@ final class RedisFanout implements Fanout {
 
     /** A client of the server, which the publisher's process starts. */
     static RedisClient client(Placement placement) throws IOException, InterruptedException {
+        startServer(placement);
+        return RedisClient.create(RedisURI.create(Placement.HOST, placement.port(0)));
+    }
+
+    static void startServer(Placement placement) throws IOException, InterruptedException {
         String limits = Broker.keepsLimits() ? "" : "--client-output-buffer-limit pubsub 0 0 0";
         Broker.REDIS.start(placement, """
                 "$0" --bind %s --port %d --save '' --appendonly no %s &
                 cat
                 kill -9 $!
                 """.formatted(Placement.HOST, placement.port(0), limits));
-        return RedisClient.create(RedisURI.create(Placement.HOST, placement.port(0)));
     }
 
     @Override

@@ -34,11 +34,7 @@ public final class CallHost {
      * @throws Exception if the member cannot be started
      */
     public static void main(String[] args) throws Exception {
-        // The clients' threads would keep a failed process alive, and the benchmark would wait for it forever.
-        Thread.setDefaultUncaughtExceptionHandler((thread, error) -> {
-            error.printStackTrace();
-            Runtime.getRuntime().halt(1);
-        });
+        Host.haltOnUncaughtException();
         int index = Integer.parseInt(args[2]);
         Tally tally = new Tally();
         Object member = Class.forName(args[0])

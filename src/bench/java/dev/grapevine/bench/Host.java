@@ -4,6 +4,7 @@ import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.PrintStream;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -101,12 +102,22 @@ final class Host implements AutoCloseable {
         String answer(String[] command) throws Exception;
     }
 
+    /** The clients' threads would keep a failed process alive, and the benchmark would wait for it forever. */
+    static void haltOnUncaughtException() {
+        Thread.setDefaultUncaughtExceptionHandler((thread, error) -> {
+            error.printStackTrace();
+            Runtime.getRuntime().halt(1);
+        });
+    }
+
     /** In such a process: answers until there are no more commands, then ends it. */
     static void serve(Answering answering) throws Exception {
-        System.out.println(ANSWER + "ready");
+        PrintStream answers = System.out;
+        System.setOut(System.err); // nobody reads the output between commands, so a full pipe would block a logger
+        answers.println(ANSWER + "ready");
         BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String command = commands.readLine(); command != null; command = commands.readLine()) {
-            System.out.println(ANSWER + answering.answer(command.split(" ")));
+            answers.println(ANSWER + answering.answer(command.split(" ")));
         }
         Runtime.getRuntime().halt(0); // members of other processes are gone already; nobody waits for their farewells
     }
