@@ -17,6 +17,8 @@ import org.springframework.boot.context.properties.bind.handler.IgnoreErrorsBind
 import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.core.env.Environment;
 
@@ -72,27 +74,27 @@ final class UnknownPropertyDetector {
             }
         }
         unread(environment)
-                .filter(property -> !isReadElsewhere(property.getName()))
+                .filter(property -> !isReadElsewhere(property))
                 .forEach(property ->
                         log.warn("Ignoring unknown property '{}': {}", property.getName(), property.getOrigin()));
     }
 
-    private static boolean isReadElsewhere(ConfigurationPropertyName name) {
-        boolean isListElement = name.isNumericIndex(name.getNumberOfElements() - 1);
-        String property = letters(isListElement ? name.getParent() : name);
-        return OTHERS.stream().map(ConfigurationPropertyName::of).anyMatch(other -> letters(other)
-                        .equals(property))
+    private static boolean isReadElsewhere(ConfigurationProperty property) {
+        ConfigurationPropertyName name = property.getName();
+        int last = name.getNumberOfElements() - 1;
+        String index = name.isNumericIndex(last) ? "[" + name.getElement(last, Form.UNIFORM) + "]" : "";
+        return OTHERS.stream().anyMatch(other -> bindsTo(property, ConfigurationPropertyName.of(other + index)))
                 || UNCHECKED_GROUPS.stream()
                         .map(ConfigurationPropertyName::of)
                         .anyMatch(group -> group.equals(name) || group.isAncestorOf(name));
     }
 
     private static Stream<ConfigurationProperty> unread(Environment environment) {
-        Set<String> sought = new HashSet<>();
+        Set<ConfigurationPropertyName> sought = new HashSet<>();
         BindHandler seeking = new BindHandler() {
             @Override
             public <T> Bindable<T> onStart(ConfigurationPropertyName name, Bindable<T> target, BindContext context) {
-                sought.add(letters(name));
+                sought.add(name);
                 return target;
             }
         };
@@ -105,13 +107,20 @@ final class UnknownPropertyDetector {
         } catch (BindException error) {
             if (error.getCause() instanceof UnboundConfigurationPropertiesException unbound) {
                 return unbound.getUnboundProperties().stream()
-                        .filter(property -> !sought.contains(letters(property.getName())));
+                        .filter(property -> sought.stream().noneMatch(name -> bindsTo(property, name)));
             }
         }
         return Stream.empty();
     }
 
-    /** Drops separators: GRAPEVINE_EXPECTED_MEMBERS binds to expected-members, but is named expected.members. */
+    /** Asks the source: expected.members binds to expected-members as GRAPEVINE_EXPECTED_MEMBERS, but not in a file. */
+    private static boolean bindsTo(ConfigurationProperty property, ConfigurationPropertyName name) {
+        ConfigurationPropertySource source = property.getSource();
+        return letters(name).equals(letters(property.getName()))
+                && source != null
+                && source.getConfigurationProperty(name) != null;
+    }
+
     private static String letters(ConfigurationPropertyName name) {
         return name.toString().replaceAll("[.-]", "");
     }

@@ -92,6 +92,9 @@ class AsWrittenTest {
     @Test
     void unknownPropertiesAreReportedInEveryGroup(CapturedOutput output) {
         List<String> unknown = List.of(
+                "grapevine.expected.members",
+                "grapevine.leases-rule",
+                "grapevine.max.peers",
                 "grapevine.streams.retension",
                 "grapevine.streams",
                 "grapevine.caches.names",
@@ -129,6 +132,8 @@ class AsWrittenTest {
                         "GRAPEVINE_MEMBERSHIP_PROBE_TIMEOUT=300ms",
                         "GRAPEVINE_EXPECTED_MEMBERS=1",
                         "GRAPEVINE_CACHES_0=prices",
+                        "GRAPEVINE_MAX_PEERS=40",
+                        "GRAPEVINE_HTTP_EXCLUDED_PATHS_0=/live",
                         "GRAPEVINE_SERVICE_HOST=10.0.0.1",
                         "GRAPEVINE_PORT=tcp://10.0.0.1:7946",
                         "GRAPEVINE_PORT_7946_TCP=tcp://10.0.0.1:7946")
