@@ -10,7 +10,7 @@ import org.springframework.boot.autoconfigure.service.connection.ConnectionDetai
 public interface GrapevineConnectionDetails extends ConnectionDetails {
 
     /**
-     * Returns the seeds. Called once, when the node is built; use a {@code SeedProvider} bean for seeds that change.
+     * Returns the seeds. The node reads them when it is built; use a {@code SeedProvider} bean for seeds that change.
      *
      * @return seeds as {@code host}, {@code host:port} or {@code srv:name}. Without seeds, the node runs alone until
      *     another node connects to it

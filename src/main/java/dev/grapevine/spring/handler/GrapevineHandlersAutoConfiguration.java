@@ -6,15 +6,18 @@ import dev.grapevine.lease.Leases;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.runtime.node.ShutdownTimeouts;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
+import dev.grapevine.spring.GrapevineConnectionDetails;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.GrapevineJsonAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.GrapevineProperties;
 import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.OnEnabled;
+import dev.grapevine.spring.support.PropertyText;
 import dev.grapevine.spring.support.ScheduledTasks;
 import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -31,7 +34,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.core.env.Environment;
 import reactor.core.publisher.Mono;
 
 /**
@@ -52,23 +54,34 @@ public class GrapevineHandlersAutoConfiguration {
     @Bean
     @Lazy
     @ConditionalOnMissingBean
-    @Nullable Leases grapevineLeases(Grapevine grapevine, GrapevineProperties properties, Environment environment) {
+    @Nullable Leases grapevineLeases(
+            Grapevine grapevine,
+            GrapevineProperties properties,
+            ObjectProvider<GrapevineConnectionDetails> connection,
+            ConfigurableApplicationContext context) {
         if (Mocks.isMock(grapevine)) {
             return null;
         }
-        String rule = environment.getProperty(LEASE_RULE, "").strip().toLowerCase(Locale.ROOT);
+        String rule = PropertyText.text(context.getEnvironment().getProperty(LEASE_RULE))
+                .toLowerCase(Locale.ROOT);
         if (!rule.matches("majority|all|")) {
             throw new InvalidConfigurationPropertyValueException(LEASE_RULE, rule, "It must be majority or all");
         }
-        boolean isLocal = properties.seeds().contains(GrapevineBuilder.LOCAL_SEED); // without production's instances
+        List<String> seeds = PropertyText.list(
+                connection.getIfAvailable(() -> properties::seeds).getSeeds());
+        boolean isLocal = seeds.contains(GrapevineBuilder.LOCAL_SEED); // without production's instances
         boolean isMajority = rule.isEmpty() ? !isLocal && hasExpectedMembers(grapevine) : rule.equals("majority");
         Leases leases = grapevine.leases(isMajority ? Replicas.majority() : Replicas.all());
         LoggerFactory.getLogger(GrapevineHandlersAutoConfiguration.class)
                 .info(
                         isMajority
                                 ? "Leases and scheduled tasks need a majority of the instances, and pause without one"
-                                : "Leases and scheduled tasks need all present instances, and run on each side of a partition."
-                                        + " With three or more instances, set grapevine.expected-members to need a majority");
+                                : "Leases and scheduled tasks need all present instances, and run on each side of a partition");
+        if (rule.isEmpty() && !isMajority && !isLocal) {
+            DefaultRuleDetector detector = new DefaultRuleDetector(grapevine);
+            context.addApplicationListener(detector);
+            detector.watch();
+        }
         return leases;
     }
 

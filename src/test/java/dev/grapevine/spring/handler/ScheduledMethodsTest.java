@@ -153,6 +153,7 @@ class ScheduledMethodsTest {
             grapevine.expected-members=1 | a=b                       | a majority
             grapevine.expected-members=3 | grapevine.leases.rule=ALL | all members
             grapevine.expected-members=3 | grapevine.seeds=local:    | all members
+            grapevine.expected-members=3 | grapevine.seeds="local:"  | all members
             a=b                          | a=b                       | all members
             """)
     @Tag("ci")
