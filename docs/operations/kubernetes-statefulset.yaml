@@ -23,7 +23,7 @@ spec:
           image: registry.example/orders:1.0.0
           env:
             - {name: GRAPEVINE_STORAGE_PATH, value: /var/lib/orders}
-            - {name: GRAPEVINE_EXPECTEDMEMBERS, value: "3"}
+            - {name: GRAPEVINE_EXPECTEDMEMBERS, value: "3"} # replicas, or an autoscaler's minReplicas
           ports:
             - {name: http, containerPort: 8080}
             - {name: grapevine, containerPort: 7946}

@@ -41,6 +41,8 @@ spec:
       containers:
         - name: orders
           image: registry.example/orders:1.0.0
+          env:
+            - {name: GRAPEVINE_EXPECTEDMEMBERS, value: "3"} # replicas, or an autoscaler's minReplicas
           ports:
             - {name: http, containerPort: 8080}
             - {name: grapevine, containerPort: 7946}

@@ -127,12 +127,23 @@ class KubernetesGuideTest {
         JsonNode deployment = named("Deployment", "orders").at("/spec");
         JsonNode pod = STATEFUL_SET.at("/spec/template").deepCopy();
         pod.withObject("/spec").remove("securityContext");
-        pod.withObject("/spec/containers/0").remove("env");
+        pod.withArray("/spec/containers/0/env").remove(0);
         pod.withArray("/spec/containers/0/volumeMounts").remove(1);
         pod.withObject("/spec/containers/0/startupProbe").put("failureThreshold", 60);
 
         assertThat(pod).isEqualTo(deployment.at("/template"));
         assertThat(STATEFUL_SET.at("/spec/selector")).isEqualTo(deployment.at("/selector"));
+    }
+
+    @Test
+    void theDeploymentExpectsItsReplicas() {
+        assertThat(expectedMembers().at("/name").asString()).isEqualTo("GRAPEVINE_EXPECTEDMEMBERS");
+        assertThat(expectedMembers().at("/value").asInt())
+                .isEqualTo(named("Deployment", "orders").at("/spec/replicas").asInt());
+    }
+
+    private static JsonNode expectedMembers() {
+        return named("Deployment", "orders").at("/spec/template/spec/containers/0/env/0");
     }
 
     @Test
@@ -158,8 +169,10 @@ class KubernetesGuideTest {
 
         try (ConfigurableApplicationContext first = start(folder, "orders-7d4b9c-aaaaa", "")) {
             Grapevine one = first.getBean(Grapevine.class);
+            one.ready().block(Duration.ofSeconds(20)); // without the other expected members
             try (ConfigurableApplicationContext second =
                     start(folder, "orders-7d4b9c-bbbbb", one.self().address().toString())) {
+                second.getBean(Grapevine.class).ready().block(Duration.ofSeconds(20));
                 List<Member> met =
                         one.views().filter(members -> members.size() == 2).blockFirst(Duration.ofSeconds(20));
                 assertThat(met).extracting(Member::name).contains("orders-7d4b9c-aaaaa", "orders-7d4b9c-bbbbb");
@@ -184,7 +197,10 @@ class KubernetesGuideTest {
                         "spring.main.cloud-platform", "kubernetes",
                         "spring.application.name", "orders",
                         "grapevine.bind", "127.0.0.1:0"))
-                .run("--HOSTNAME=" + pod);
+                .run(
+                        "--HOSTNAME=" + pod,
+                        "--grapevine.expected-members="
+                                + expectedMembers().at("/value").asString());
     }
 
     @Configuration(proxyBeanMethods = false)
