@@ -60,6 +60,21 @@ public abstract class StreamTck<T> extends PublisherVerification<T> {
         super.stochasticTest(TestScale.size(5, runs), body);
     }
 
+    /** Whether the stream can be empty, or give several subscribers the same elements. */
+    protected boolean hasOptionalRules() {
+        return true;
+    }
+
+    /** The kit skips an optional rule that does not hold, but only after its timeout. */
+    @Override
+    public void optionalActivePublisherTest(long elements, boolean mustComplete, PublisherTestRun<T> body)
+            throws Throwable {
+        if (!hasOptionalRules()) {
+            notVerified("The stream is never empty, and its subscribers see different elements");
+        }
+        super.optionalActivePublisherTest(elements, mustComplete, body);
+    }
+
     /** There is none: what a stream could fail with is an overflow, which takes elements first. */
     @Override
     public Publisher<T> createFailedPublisher() {

@@ -1,0 +1,42 @@
+package dev.grapevine.tck;
+
+import dev.grapevine.lease.Leases;
+import dev.grapevine.membership.Member;
+import java.util.Optional;
+import org.reactivestreams.Publisher;
+import org.reactivestreams.tck.flow.support.Function;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
+import reactor.core.publisher.Mono;
+
+/** {@code Leases.holders()}: the node takes and releases the lease in turn. Each change takes a sampling interval. */
+public class LeaseHoldersTckTest extends LeaseTck<Optional<Member>> {
+
+    @Override
+    protected boolean hasOptionalRules() {
+        return false;
+    }
+
+    @Override
+    public long maxElementsFromPublisher() {
+        return 10;
+    }
+
+    @Override
+    public void stochasticTest(int runs, Function<Integer, Void> body) throws Throwable {
+        body.apply(0); // a run takes ten sampling intervals
+    }
+
+    @Override
+    public Publisher<Optional<Member>> createPublisher(long elements) {
+        Leases leases = leases();
+        Disposable.Swap term = Disposables.swap();
+        // A stop would end the term, which is one more change, so the stream is cut off instead.
+        return leases.holders("a")
+                .doOnNext(holder -> term.update(
+                        holder.isPresent()
+                                ? Disposables.disposed()
+                                : leases.lead("a", lease -> Mono.never()).subscribe()))
+                .take(elements);
+    }
+}
