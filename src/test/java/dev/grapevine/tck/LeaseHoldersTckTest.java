@@ -3,6 +3,7 @@ package dev.grapevine.tck;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.membership.Member;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.reactivestreams.Publisher;
 import org.reactivestreams.tck.flow.support.Function;
 import reactor.core.Disposable;
@@ -33,10 +34,14 @@ public class LeaseHoldersTckTest extends LeaseTck<Optional<Member>> {
         Disposable.Swap term = Disposables.swap();
         // A stop would end the term, which is one more change, so the stream is cut off instead.
         return leases.holders("a")
-                .doOnNext(holder -> term.update(
-                        holder.isPresent()
-                                ? Disposables.disposed()
-                                : leases.lead("a", lease -> Mono.never()).subscribe()))
+                .doOnNext(holder -> {
+                    CompletableFuture<Void> work = new CompletableFuture<>();
+                    term.update(() -> work.complete(null)); // a cancellation would keep the lease for longer
+                    if (holder.isEmpty()) {
+                        leases.lead("a", lease -> Mono.fromFuture(work, true)).subscribe();
+                    }
+                })
+                .doFinally(signal -> term.dispose())
                 .take(elements);
     }
 }

@@ -11,7 +11,7 @@ import reactor.core.publisher.Mono;
 
 /** {@code Leases.schedule()}: a task is due every millisecond, and the node leaves during the last wanted run. */
 @Test
-public class LeaseScheduleTckTest extends NodeTck<ScheduledRun> {
+public class LeaseScheduleTckTest extends LeaseTck<ScheduledRun> {
 
     @Override
     protected boolean hasOptionalRules() {

@@ -1,6 +1,7 @@
 package dev.grapevine.tck;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.GrapevineBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,9 +14,13 @@ public abstract class NodeTck<T> extends StreamTck<T> {
 
     private final List<Grapevine> nodes = new ArrayList<>();
 
+    GrapevineBuilder builder() {
+        return Grapevine.builder("tck");
+    }
+
     /** A node that runs. */
     final Grapevine node() {
-        Grapevine node = Grapevine.builder("tck").bind("127.0.0.1:0").build();
+        Grapevine node = builder().bind("127.0.0.1:0").build();
         nodes.add(node);
         return node.start().block(PATIENCE);
     }
