@@ -332,6 +332,11 @@ public final class Census {
         return voters().isMajority(count(CensusEntry::counts));
     }
 
+    /** Returns whether a voter was seen to fail, so that it may run behind a partition. */
+    boolean hasLostVoter() {
+        return count(entry -> entry.counts() && entry.status() == Status.LOST) > 0;
+    }
+
     boolean isHalfAbsent() {
         return voters().intersectsEveryMajority(count(CensusEntry::counts));
     }

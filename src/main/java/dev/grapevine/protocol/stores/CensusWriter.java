@@ -67,7 +67,7 @@ final class CensusWriter {
 
     /** Returns the writes that are due. */
     List<Input.Write> tick(Time now) {
-        boolean hadSlot = recovery.state().hasTakenSlot();
+        boolean isNew = recovery.state() == VoterState.RECOVERING && !hasOwnSlot();
         recovery.evaluate();
         census.forgetUnlisted(peer -> !links.contains(peer) && writers.hasEnded(peer));
         if (!recovery.isReady() || !census.isInUse() || recovery.hasLeft()) {
@@ -92,7 +92,7 @@ final class CensusWriter {
         if (recovery.isRestoredCluster()) {
             retireAll();
         }
-        if (!hadSlot && recovery.state().hasTakenSlot() && !recovery.isRecovered() && !hasOwnSlot()) {
+        if (isNew && recovery.state().hasTakenSlot()) {
             replaceAbsentVoter();
         }
         keepOwnEntry();

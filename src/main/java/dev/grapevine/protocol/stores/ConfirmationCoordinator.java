@@ -224,6 +224,7 @@ final class ConfirmationCoordinator {
 
     /** Returns whether the call has ended. */
     private boolean advance(PendingCall call, Set<Origin> present, Time now, Effects out) {
+        call.useCensus(recovery.censusHash(), lastQuery);
         long elapsed = now.nanos() - call.startedAt;
         boolean isAmongLeavers = recovery.isAmongLeavers(call.wanted, present);
         Set<Origin> members = isAmongLeavers ? new LinkedHashSet<>(links) : present;

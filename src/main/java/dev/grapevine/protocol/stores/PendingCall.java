@@ -61,6 +61,8 @@ final class PendingCall {
     /** Whether every vote so far has reported that no member can have taken this one's slot since its leave. */
     boolean isSlotVacant = true;
 
+    private long censusHash;
+
     private final Map<Place, Progress> places = new HashMap<>();
 
     PendingCall(Confirm wanted, List<String> stores, long startedAt, long lastEarlierQuery, @Nullable Bytes key) {
@@ -92,6 +94,15 @@ final class PendingCall {
         places.clear();
     }
 
+    /** Discards the votes if the census has changed: those of a minority could be a majority of a smaller voter set. */
+    void useCensus(long hash, long lastQuery) {
+        if (wanted.majority() && hash != censusHash) {
+            censusHash = hash;
+            lastEarlierQuery = lastQuery;
+            places.values().forEach(progress -> progress.recovered = false);
+        }
+    }
+
     void answered(Place place, DotSet there, boolean recovered, Time now) {
         Progress progress = at(place);
         DotSet needed = required.get(place.store);
@@ -104,6 +115,7 @@ final class PendingCall {
             progress.recovered = recovered;
             progress.caughtUp = false;
         }
+        progress.recovered &= recovered || !isNewlyStored; // a vote for the read is none for the write
         progress.stored |= isNewlyStored;
         progress.answers++;
         progress.answeredAt = now.nanos();

@@ -37,7 +37,7 @@ final class VoterTracker {
     private final Census census;
     private final Map<Origin, Peer> synced = new TreeMap<>();
 
-    /** Synced peers whose link has closed since. */
+    /** Synced peers without a vote whose link has closed since, as after a crash during the first start. */
     private final Set<Origin> unlinked = new HashSet<>();
 
     /** The peers with which a sync began after they knew of this member's slot, or of the pending retirement. */
@@ -113,7 +113,7 @@ final class VoterTracker {
 
     void linkDown(Origin origin) {
         Peer peer = synced.remove(origin);
-        if (peer != null && !isRecovered() && isInformed(peer)) {
+        if (peer != null && !peer.isRecovered && !isRecovered() && isInformed(peer)) {
             unlinked.add(origin);
         }
         informed.remove(origin);
@@ -148,6 +148,7 @@ final class VoterTracker {
 
     private void apply(Event event) {
         state = state.after(event);
+
         basis = votersOrPresent();
         informed.clear();
         if (state.hasTakenSlot()) {
@@ -188,7 +189,6 @@ final class VoterTracker {
     private int syncedVoters(VoterSet voters) {
         return count(peer -> peer.isRecovered
                 && isInformed(peer)
-                && writers.isPresent(peer.origin)
                 && (census.isUnlisted(peer.origin)
                         || !census.isInUse()
                         || (voters.contains(peer.origin) && census.is(peer.origin, CensusEntry::mayVote))));
@@ -196,18 +196,19 @@ final class VoterTracker {
 
     /** Only new members suggest that absent ones have crashed. Those that return suggest a partition. */
     private boolean hasSyncedWithAll() {
-        boolean mayBeOutvoted = census.isHalfAbsent();
+        boolean mayBeOutvoted = census.isHalfAbsent() || census.hasLostVoter();
         int members = 1
                 + count(peer -> isInformed(peer)
                         && (!mayBeOutvoted || census.is(peer.origin, entry -> entry.replacement() == null)));
         int size = (state == VoterState.FOUNDING ? basis : votersOrPresent()).size();
-        int known = count(Peer::isRecovered) > 0 ? knownMembers() : Math.max(knownMembers(), writers.known());
+        boolean hasVoter = count(Peer::isRecovered) > 0;
+        int known = hasVoter ? knownMembers() : Math.max(knownMembers(), writers.known());
         // While no more members are known than are expected, all majorities are drawn from the same ones.
         boolean isFixed = state == VoterState.FOUNDING && size <= writers.expected();
         return !(mayBeOutvoted && isReturning())
                 && census.voters().isMajority(members)
                 && members >= VoterSet.majorityOf(Math.min(size, known))
-                && (isFixed || members >= Math.min(size, known - unlinked.size()));
+                && (isFixed || members >= Math.min(size, known - (hasVoter ? 0 : unlinked.size())));
     }
 
     private VoterSet votersOrPresent() {
@@ -242,11 +243,7 @@ final class VoterTracker {
 
     /** Returns whether this member and its synced peers have a majority of the slots. */
     boolean isLinkedToMajority() {
-        return votes()
-                && census.voters()
-                        .isMajority(1
-                                + count(peer -> writers.isPresent(peer.origin)
-                                        && census.is(peer.origin, CensusEntry::mayVote)));
+        return votes() && census.voters().isMajority(1 + count(peer -> census.is(peer.origin, CensusEntry::mayVote)));
     }
 
     /** Returns the peers to sync with again, because they may have gained a vote or become informed meanwhile. */
@@ -406,10 +403,10 @@ final class VoterTracker {
         return census.is(self, CensusEntry::mayVote) || !census.isInUse();
     }
 
-    /** A peer that has left no longer counts toward the size, although its link may still be open. */
+    /** A peer that has left or failed does not count, although its link may still be open. */
     private int count(Predicate<Peer> condition) {
         return (int) synced.values().stream()
-                .filter(peer -> condition.test(peer) && !census.hasLeft(peer.origin))
+                .filter(peer -> condition.test(peer) && writers.isPresent(peer.origin) && !census.hasLeft(peer.origin))
                 .count();
     }
 }
