@@ -3,6 +3,7 @@ package dev.grapevine.spring.handler;
 import dev.grapevine.lease.Schedule;
 import java.time.Instant;
 import java.time.LocalDateTime;
+import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.zone.ZoneOffsetTransition;
@@ -34,16 +35,16 @@ record CronSchedule(CronExpression cron, ZoneId zone, boolean isHourly) implemen
         if (isHourly) {
             return Optional.ofNullable(nextElapsed(after, zone.getRules().getOffset(after.plusNanos(1))));
         }
-        LocalDateTime time = cron.next(LocalDateTime.ofInstant(after, zone));
+        LocalDateTime time = match(LocalDateTime.ofInstant(after, zone));
         while (time != null && !instant(time).isAfter(after)) {
-            time = cron.next(time);
+            time = match(time);
         }
         return Optional.ofNullable(time).map(this::instant);
     }
 
     /** Evaluates one offset at a time, because the expression's own arithmetic can stall at a change of half an hour. */
     private @Nullable Instant nextElapsed(Instant after, ZoneOffset offset) {
-        LocalDateTime time = cron.next(LocalDateTime.ofInstant(after, offset));
+        LocalDateTime time = match(LocalDateTime.ofInstant(after, offset));
         if (time == null) {
             return null;
         }
@@ -52,6 +53,18 @@ record CronSchedule(CronExpression cron, ZoneId zone, boolean isHourly) implemen
         return change == null || next.isBefore(change.getInstant())
                 ? next
                 : nextElapsed(change.getInstant().minusNanos(1), change.getOffsetAfter());
+    }
+
+    /**
+     * Starts two days earlier. Asked between a day of the month and its nearest weekday, Spring gives another answer than
+     * before: on Sunday the 2nd, {@code 1W} skips Monday the 3rd.
+     */
+    private @Nullable LocalDateTime match(LocalDateTime after) {
+        LocalDateTime time = cron.next(after.minusDays(3).with(LocalTime.MAX));
+        while (time != null && !time.isAfter(after)) {
+            time = cron.next(time.toLocalDate().equals(after.toLocalDate()) ? after : time.with(LocalTime.MAX));
+        }
+        return time;
     }
 
     /** A skipped time is planned at the end of the gap, and a repeated one at its first occurrence. */

@@ -2,11 +2,13 @@ package dev.grapevine.spring.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CronScheduleTest {
 
@@ -35,6 +37,21 @@ class CronScheduleTest {
                 .containsExactlyElementsOf(Stream.of(expected.split(" "))
                         .map(CronScheduleTest::utc)
                         .toList());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0 0 4 1W * *", "0 0 * 1W * *", "0 0 4 2W * *", "0 0 4 31W * *", "0 0 4 LW * *"})
+    void theNearestWeekdayDoesNotDependOnTheTimeOfTheLookup(String cron) {
+        CronSchedule schedule = CronSchedule.of(cron, ZoneId.of("UTC"));
+        Instant time = utc("01-01T00:00");
+
+        for (int step = 0; step < 1_500; step++) {
+            Instant next = schedule.next(time).orElseThrow();
+            time = time.plus(Duration.ofHours(12));
+            if (time.isBefore(next)) {
+                assertThat(schedule.next(time)).as("after %s", time).contains(next);
+            }
+        }
     }
 
     private static Instant utc(String time) {
