@@ -101,6 +101,40 @@ public interface Leases {
             String name, Schedule schedule, BiFunction<? super Lease, ? super Instant, ? extends Publisher<?>> task);
 
     /**
+     * Runs a task like {@link #schedule(String, Schedule, BiFunction)}, with options for interrupted and late runs.
+     *
+     * @param name the name, which identifies the task across members and deploys
+     * @param schedule the planned times
+     * @param options the limits of repeats and lateness
+     * @param task called with the lease and the planned time, which is the same in a repeat
+     * @return the ended runs that this member made, or found interrupted and did not repeat
+     */
+    default Flux<ScheduledRun> schedule(
+            String name,
+            Schedule schedule,
+            TaskOptions options,
+            BiFunction<? super Lease, ? super Instant, ? extends Publisher<?>> task) {
+        return options.maxRepeats() == 0 && options.maxLateness().isEmpty()
+                ? schedule(name, schedule, task)
+                : Flux.error(
+                        new UnsupportedOperationException(getClass().getName() + " does not support task options"));
+    }
+
+    /**
+     * Starts a task that this member schedules, unless it is running on any member. The run is recorded, reported and
+     * repeated like any other. Its planned time is the current time, or one that is due. Cancelling does not end the run.
+     *
+     * @param name the task's name
+     * @return the run when it starts, and again when it has succeeded or failed. It fails with {@link LeaseHeldException}
+     *     if another run does not end within 2 s, {@link LeaseUnavailableException} if that is unknown, {@link
+     *     LeaseLostException} if the run is interrupted, and {@link IllegalArgumentException} if this member does not
+     *     schedule the task
+     */
+    default Flux<ScheduledRun> runNow(String name) {
+        return Flux.error(new UnsupportedOperationException(getClass().getName() + " does not support runNow"));
+    }
+
+    /**
      * Returns the latest run of a scheduled task on any member, from the local replica.
      *
      * @param name the task's name

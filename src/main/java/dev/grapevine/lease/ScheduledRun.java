@@ -17,7 +17,7 @@ public interface ScheduledRun {
         SUCCEEDED,
         /** The task signalled an error. */
         FAILED,
-        /** The member crashed, stopped or lost the lease before it recorded a result. The run is not repeated. */
+        /** The member crashed, stopped or lost the lease before it recorded a result. No further repeat follows. */
         INTERRUPTED
     }
 

@@ -7,6 +7,7 @@ import dev.grapevine.lease.LeaseHeldException;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.lease.Schedule;
 import dev.grapevine.lease.ScheduledRun;
+import dev.grapevine.lease.TaskOptions;
 import dev.grapevine.membership.Member;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.ReplicatedMap;
@@ -114,12 +115,49 @@ record DefaultLeases(LeaseRuntime runtime, LeaseNode node, LeaseOptions options)
     @Override
     public Flux<ScheduledRun> schedule(
             String name, Schedule schedule, BiFunction<? super Lease, ? super Instant, ? extends Publisher<?>> task) {
+        return schedule(name, schedule, TaskOptions.defaults(), task);
+    }
+
+    @Override
+    public Flux<ScheduledRun> schedule(
+            String name,
+            Schedule schedule,
+            TaskOptions taskOptions,
+            BiFunction<? super Lease, ? super Instant, ? extends Publisher<?>> task) {
         RunHistory history = new RunHistory(node, new LeaseName(Kind.TASK, name));
         Objects.requireNonNull(schedule, "schedule");
+        Objects.requireNonNull(taskOptions, "options");
         Objects.requireNonNull(task, "task");
-        return node.ready()
-                .thenMany(Flux.defer(() -> new TaskRunner(this, history, schedule, task).runs()))
-                .onErrorComplete(error -> runtime.isClosed());
+        return Flux.using(
+                () -> new TaskTrigger(history.id()),
+                trigger -> node.ready()
+                        .doFirst(() -> runtime.triggers.add(trigger))
+                        .thenMany(Flux.defer(
+                                () -> new TaskRunner(this, history, schedule, taskOptions, task).runs(trigger)))
+                        .onErrorComplete(error -> runtime.isClosed()),
+                trigger -> {
+                    runtime.triggers.remove(trigger);
+                    trigger.close();
+                });
+    }
+
+    @Override
+    public Flux<ScheduledRun> runNow(String name) {
+        LeaseName id = new LeaseName(Kind.TASK, name);
+        Mono<Void> unavailable = Mono.error(() -> TaskTrigger.unavailable(id));
+        Mono<Void> ready = Mono.defer(() -> node.eventLoop() == null || runtime.hasResigned()
+                ? unavailable
+                : node.ready()
+                        .onErrorResume(error -> unavailable)
+                        .or(runtime.delay(LeaseOptions.CALL_TIMEOUT).then(unavailable)));
+        return ready.thenMany(Flux.defer(() -> runtime.triggers.stream()
+                .filter(trigger -> trigger.id().equals(id))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "The " + id + " is unknown, turned off or not yet started on this member"))
+                .fire()
+                // A caller that blocks must not hold up the run.
+                .publishOn(node.threads(), 2)));
     }
 
     @Override

@@ -13,9 +13,17 @@ import java.time.Instant;
  * @param next the first planned time that has not been run under the writer's schedule, or the epoch if there is none
  * @param member empty if the task has never run; {@code planned} is then the time at which it was first scheduled
  * @param token the token of the lease under which the record was written
+ * @param repeatsLeft how often a running task may still be started again. Omitted if zero; 0.4.0 ignores it
  */
 record TaskRecord(
-        Instant planned, Instant next, Instant started, String member, Status status, long skipped, long token)
+        Instant planned,
+        Instant next,
+        Instant started,
+        String member,
+        Status status,
+        long skipped,
+        long token,
+        int repeatsLeft)
         implements ScheduledRun {
 
     @SuppressWarnings("EnumOrdinal") // the order is part of the format
@@ -28,7 +36,11 @@ record TaskRecord(
         @Override
         public Bytes encode(TaskRecord run) {
             byte[] member = run.member.getBytes(StandardCharsets.UTF_8);
-            return Bytes.wrap(ByteBuffer.allocate(5 * Long.BYTES + 1 + Short.BYTES + member.length)
+            ByteBuffer out = ByteBuffer.allocate(5 * Long.BYTES
+                            + 1
+                            + Short.BYTES
+                            + member.length
+                            + (run.repeatsLeft > 0 ? Integer.BYTES : 0))
                     .putLong(run.planned.toEpochMilli())
                     .putLong(run.next.toEpochMilli())
                     .putLong(run.started.toEpochMilli())
@@ -36,8 +48,8 @@ record TaskRecord(
                     .put(member)
                     .put((byte) run.status.ordinal())
                     .putLong(run.skipped)
-                    .putLong(run.token)
-                    .array());
+                    .putLong(run.token);
+            return Bytes.wrap((out.hasRemaining() ? out.putInt(run.repeatsLeft) : out).array());
         }
 
         @Override
@@ -49,15 +61,23 @@ record TaskRecord(
             byte[] member = new byte[in.getShort()];
             in.get(member);
             String name = new String(member, StandardCharsets.UTF_8);
-            return new TaskRecord(planned, next, started, name, Status.values()[in.get()], in.getLong(), in.getLong());
+            return new TaskRecord(
+                    planned,
+                    next,
+                    started,
+                    name,
+                    Status.values()[in.get()],
+                    in.getLong(),
+                    in.getLong(),
+                    in.remaining() < Integer.BYTES ? 0 : in.getInt());
         }
     };
 
     TaskRecord replanned(Instant newNext, long writerToken) {
-        return new TaskRecord(planned, newNext, started, member, status, skipped, writerToken);
+        return new TaskRecord(planned, newNext, started, member, status, skipped, writerToken, 0);
     }
 
     TaskRecord ended(Status outcome, long writerToken) {
-        return new TaskRecord(planned, next, started, member, outcome, skipped, writerToken);
+        return new TaskRecord(planned, next, started, member, outcome, skipped, writerToken, 0);
     }
 }

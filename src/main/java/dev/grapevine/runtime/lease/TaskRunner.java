@@ -2,11 +2,15 @@ package dev.grapevine.runtime.lease;
 
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.lease.Lease;
+import dev.grapevine.lease.LeaseException;
 import dev.grapevine.lease.LeaseHeldException;
 import dev.grapevine.lease.LeaseLostException;
+import dev.grapevine.lease.LeaseUnavailableException;
 import dev.grapevine.lease.Schedule;
 import dev.grapevine.lease.ScheduledRun;
 import dev.grapevine.lease.ScheduledRun.Status;
+import dev.grapevine.lease.TaskOptions;
+import dev.grapevine.membership.Member;
 import dev.grapevine.replicated.Replicas;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,6 +19,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.slf4j.Logger;
@@ -23,8 +29,8 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Runs one task at this member. Under the task's lease, it confirms the planned time as running before it starts, so no
- * planned time is run twice. The next holder reports a run that was left without a result.
+ * Runs one task at this member. Under the task's lease, it confirms the planned time as running before it starts, so the
+ * next holder finds a run that was left without a result, and repeats it or reports it as interrupted.
  */
 final class TaskRunner {
 
@@ -38,6 +44,10 @@ final class TaskRunner {
     private static final Duration LONG_RUN = Duration.ofMinutes(1);
     private static final Duration REPLAN_INTERVAL = Duration.ofSeconds(30);
     private static final Duration SKEW_TO_REPORT = Duration.ofMinutes(1);
+    private static final Duration REPEAT_STAGGER = Duration.ofSeconds(5);
+
+    /** Outlasts a lease that only updates the record. */
+    private static final Duration MANUAL_WAIT = Duration.ofSeconds(2);
 
     private final DefaultLeases leases;
     private final LeaseRuntime runtime;
@@ -49,6 +59,7 @@ final class TaskRunner {
     private final BiFunction<? super Lease, ? super Instant, ? extends Publisher<?>> task;
 
     private volatile @Nullable Long replannedAt;
+    private volatile @Nullable Instant missed;
     private volatile boolean hasFailed;
     private volatile boolean isFailing;
     private volatile boolean isAhead;
@@ -57,6 +68,7 @@ final class TaskRunner {
             DefaultLeases leases,
             RunHistory history,
             Schedule schedule,
+            TaskOptions options,
             BiFunction<? super Lease, ? super Instant, ? extends Publisher<?>> task) {
         this.leases = leases;
         this.runtime = leases.runtime();
@@ -64,39 +76,88 @@ final class TaskRunner {
         this.rule = leases.options().rule();
         this.history = history;
         this.id = history.id();
-        this.plan = new RunPlan(schedule, now());
+        this.plan = new RunPlan(schedule, options, now());
         this.task = task;
     }
 
-    Flux<ScheduledRun> runs() {
-        return Flux.defer(this::step).repeat(() -> !runtime.hasResigned());
+    Flux<ScheduledRun> runs(TaskTrigger trigger) {
+        return Flux.merge(
+                1,
+                Flux.defer(this::step).repeat(() -> !runtime.hasResigned()),
+                trigger.calls().takeUntilOther(runtime.resigned()).flatMap(this::runNow));
     }
 
     private Flux<ScheduledRun> step() {
         TaskRecord last = history.latest();
         Instant now = now();
-        Instant next = yielding(plan.next(last));
+        Instant unrun = plan.next(last);
+        Instant timely = plan.timely(unrun, now);
+        Instant next = yielding(timely);
         boolean isDue = next != null && !next.isAfter(now);
         if (runtime.hasResigned() || (last != null && last.status() != Status.RUNNING && !isDue && !mustReplan(last))) {
             warnIfAhead(last, now);
-            Duration untilDue = next == null ? MAX_PAUSE : Duration.between(now, next);
-            return pause(Collections.min(List.of(untilDue, MAX_PAUSE)));
+            warnIfMissed(Objects.equals(unrun, timely) ? null : unrun);
+            return pause(MAX_PAUSE, next);
         }
         // Until the running task has ended, or in time for the next planned time.
-        Flux<ScheduledRun> retry =
-                pause(next == null || isDue ? RETRY : Collections.min(List.of(Duration.between(now, next), RETRY)));
+        Flux<ScheduledRun> retry = pause(RETRY, isDue ? null : next);
         if (runtime.isHeld(id)) {
             return retry;
         }
-        return runtime.hold(leases.request(id, Duration.ZERO), leased -> history.caughtUp(rule)
-                        .publishOn(node.threads())
-                        .thenMany(Flux.defer(() -> underLease(leased))))
+        Flux<ScheduledRun> attempt = hold(Duration.ZERO, this::underLease)
                 .onBackpressureBuffer()
                 .doOnComplete(() -> isFailing = false)
                 .onErrorResume(error -> {
                     warn(error);
                     return retry;
                 });
+        if (last == null || plan.repeat(last, now) == null) {
+            return attempt;
+        }
+        return pause(REPEAT_STAGGER.multipliedBy(rank(last)), next)
+                .thenMany(Flux.defer(
+                        () -> last.equals(history.latest()) && !runtime.hasResigned() ? attempt : Flux.empty()));
+    }
+
+    /**
+     * Returns how many members may repeat a run before this one. The newest goes first, or a rolling deploy could
+     * interrupt the run on each old member in turn. The interrupted member goes last.
+     */
+    private long rank(TaskRecord run) {
+        Member self = node.self();
+        boolean isOwn = run.member().equals(self.name()) && !run.started().isBefore(plan.since());
+        return node.members().stream()
+                .filter(member ->
+                        isOwn || member.origin().epoch() > self.origin().epoch())
+                .count();
+    }
+
+    private Flux<ScheduledRun> hold(Duration wait, Function<LeasedWork, Publisher<ScheduledRun>> body) {
+        return runtime.hold(leases.request(id, wait), leased -> history.caughtUp(rule)
+                .publishOn(node.threads())
+                .thenMany(Flux.defer(() -> body.apply(leased))));
+    }
+
+    private Mono<ScheduledRun> runNow(TaskTrigger.Call call) {
+        return hold(MANUAL_WAIT, leased -> {
+                    TaskRecord last = history.latest();
+                    if (last != null && last.status() == Status.RUNNING) {
+                        throw new LeaseHeldException(
+                                "The " + id + " has an interrupted run that is about to be repeated or reported");
+                    }
+                    return start(plan.manual(last, now()), leased, run -> {
+                        log.info("{}: runs the {} on request", node.logName(), id);
+                        call.start(run);
+                    });
+                })
+                .single()
+                .doOnNext(call::end)
+                .doOnError(error -> call.fail(
+                        error instanceof LeaseException
+                                ? error
+                                : new LeaseUnavailableException(
+                                        "Cannot run the " + id + ": " + Failures.describe(error, rule), error)))
+                .onErrorComplete();
     }
 
     /**
@@ -116,40 +177,39 @@ final class TaskRunner {
         Instant following = next == null || !hasFailed || node.members().size() < 2 ? null : plan.after(next);
         return next == null || following == null
                 ? next
-                : next.plus(Collections.min(
-                        List.of(Duration.between(next, following).dividedBy(2), HEAD_START)));
+                : next.plus(Collections.min(List.of(
+                        Duration.between(next, following).dividedBy(2),
+                        plan.options()
+                                .maxLateness()
+                                .map(limit -> limit.dividedBy(2))
+                                .orElse(HEAD_START),
+                        HEAD_START)));
     }
 
-    private Flux<ScheduledRun> pause(Duration delay) {
+    private Flux<ScheduledRun> pause(Duration longest, @Nullable Instant until) {
+        Duration delay = until == null ? longest : Collections.min(List.of(Duration.between(now(), until), longest));
         return runtime.delay(delay.isNegative() ? Duration.ZERO : delay)
                 .takeUntilOther(runtime.resigned())
                 .thenMany(Flux.empty());
     }
 
-    /** Does one thing per lease: records a new or changed schedule, reports an interrupted run, or runs the task. */
+    /** Does one thing per lease: records a new or changed schedule, handles an interrupted run, or runs the task. */
     private Publisher<ScheduledRun> underLease(LeasedWork leased) {
         Lease lease = leased.lease();
         TaskRecord last = history.latest();
-        if (last == null) {
-            return finish(record(plan.since(), "", Status.SUCCEEDED, 0, lease)).then(Mono.empty());
-        }
-        if (last.status() == Status.RUNNING) {
-            TaskRecord interrupted = last.ended(Status.INTERRUPTED, lease.token());
-            log.warn(
-                    "{}: the {} was interrupted on {} in its run for {}, which is not repeated",
-                    node.logName(),
-                    id,
-                    LogSanitizer.sanitize(last.member()),
-                    last.planned());
-            return Flux.<ScheduledRun>just(interrupted)
-                    .concatWith(finish(interrupted).then(Mono.empty()));
-        }
-        RunPlan.Due due = plan.due(last, now());
         if (runtime.hasResigned()) {
             return Mono.empty();
         }
+        if (last == null) {
+            return finish(record(new RunPlan.Due(plan.since(), 0, 0), "", Status.SUCCEEDED, lease))
+                    .then(Mono.empty());
+        }
+        if (last.status() == Status.RUNNING) {
+            return recover(last, leased);
+        }
+        RunPlan.Due due = plan.due(last, now());
         if (due != null) {
-            return start(record(due.planned(), node.self().name(), Status.RUNNING, due.skipped(), lease), leased);
+            return start(due, leased, run -> {});
         }
         Instant next = plan.next(last);
         if (next == null || !mustReplan(last)) {
@@ -159,8 +219,26 @@ final class TaskRunner {
         return finish(last.replanned(next, lease.token())).then(Mono.empty());
     }
 
+    private Publisher<ScheduledRun> recover(TaskRecord last, LeasedWork leased) {
+        RunPlan.Due repeat = plan.repeat(last, now());
+        log.warn(
+                "{}: the {} was interrupted on {} in its run for {}, which is {}",
+                node.logName(),
+                id,
+                LogSanitizer.sanitize(last.member()),
+                last.planned(),
+                repeat == null ? "not repeated" : "repeated here (repeats left: " + repeat.repeatsLeft() + ")");
+        if (repeat != null) {
+            return start(repeat, leased, run -> {});
+        }
+        TaskRecord interrupted = last.ended(Status.INTERRUPTED, leased.lease().token());
+        return Flux.<ScheduledRun>just(interrupted)
+                .concatWith(finish(interrupted).then(Mono.empty()));
+    }
+
     /** If the task does not start, its record is withdrawn, so that the planned time is not lost. */
-    private Mono<ScheduledRun> start(TaskRecord run, LeasedWork leased) {
+    private Mono<ScheduledRun> start(RunPlan.Due due, LeasedWork leased, Consumer<ScheduledRun> onStart) {
+        TaskRecord run = record(due, node.self().name(), Status.RUNNING, leased.lease());
         AtomicBoolean isDecided = new AtomicBoolean();
         Runnable withdraw = () -> {
             if (isDecided.compareAndSet(false, true)) {
@@ -168,7 +246,7 @@ final class TaskRunner {
             }
         };
         Mono<Status> outcome = leased.invoke(
-                        lease -> isDecided.compareAndSet(false, true) ? invoke(run, lease) : Mono.never())
+                        lease -> isDecided.compareAndSet(false, true) ? invoke(run, lease, onStart) : Mono.never())
                 .then(Mono.just(Status.SUCCEEDED))
                 .onErrorResume(error -> {
                     log.error("{}: the {} failed in its run for {}", node.logName(), id, run.planned(), error);
@@ -203,7 +281,8 @@ final class TaskRunner {
                 .then(Mono.never());
     }
 
-    private Publisher<?> invoke(TaskRecord run, Lease lease) {
+    private Publisher<?> invoke(TaskRecord run, Lease lease, Consumer<ScheduledRun> onStart) {
+        onStart.accept(run);
         if (run.skipped() > 0) {
             log.warn(
                     "{}: the {} skipped {} planned times before {}. Its previous run took too long, or no member could"
@@ -220,9 +299,18 @@ final class TaskRunner {
         return history.confirm(record, rule).then(history.trim(record));
     }
 
-    private TaskRecord record(Instant planned, String member, Status status, long skipped, Lease lease) {
-        Instant next = Objects.requireNonNullElse(plan.after(planned), Instant.EPOCH);
-        return new TaskRecord(planned, next, now(), member, status, skipped, lease.token());
+    private TaskRecord record(RunPlan.Due due, String member, Status status, Lease lease) {
+        Instant next = Objects.requireNonNullElse(plan.after(due.planned()), Instant.EPOCH);
+        return new TaskRecord(
+                due.planned(), next, now(), member, status, due.skipped(), lease.token(), due.repeatsLeft());
+    }
+
+    private void warnIfMissed(@Nullable Instant planned) {
+        if (planned != null && !planned.equals(missed)) {
+            missed = planned;
+            log.warn(
+                    "{}: the {} skips its run for {}, which would exceed its maxLateness", node.logName(), id, planned);
+        }
     }
 
     private void warn(Throwable error) {

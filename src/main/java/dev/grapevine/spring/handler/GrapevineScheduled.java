@@ -2,6 +2,7 @@ package dev.grapevine.spring.handler;
 
 import dev.grapevine.lease.Lease;
 import dev.grapevine.lease.Leases;
+import dev.grapevine.lease.TaskOptions;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
@@ -10,16 +11,16 @@ import java.lang.annotation.Target;
 import java.time.Instant;
 
 /**
- * Runs a bean method on one instance of the cluster, at most once per planned time.
+ * Runs a bean method on one instance of the cluster, by default at most once per planned time.
  *
  * <pre>{@code
- * @GrapevineScheduled(name = "report", cron = "0 0 4 * * *", zone = "Europe/Berlin")
+ * @GrapevineScheduled(name = "report", cron = "0 0 4 * * *", zone = "Europe/Berlin", maxRepeats = "3")
  * void report() { ... }
  * }</pre>
  *
  * <p>The method may take the planned {@link Instant} and the {@link Lease}, and may block. The run ends when the method
  * returns, or when the {@code Mono}, {@code Flux} or {@code CompletableFuture} that it returns completes. See {@link
- * Leases#schedule} for late and failed runs.
+ * Leases#schedule} for late and failed runs. Calling the method directly takes no lease; use {@link Leases#runNow}.
  *
  * <p>Set either {@link #cron} or {@link #fixedRate}; the value {@code -} turns the task off. Property placeholders are
  * resolved in all attributes.
@@ -56,4 +57,19 @@ public @interface GrapevineScheduled {
      * @return a duration such as {@code 30s} or {@code PT30S}
      */
     String fixedRate() default "";
+
+    /**
+     * How often a run is started again after a deploy, a crash or a pause has interrupted it. The method must then be
+     * idempotent. See {@link TaskOptions#withMaxRepeats}.
+     *
+     * @return a number such as {@code 3}
+     */
+    String maxRepeats() default "0";
+
+    /**
+     * How long after its planned time a run or its repeat may start. By default there is no limit.
+     *
+     * @return a duration with a unit, such as {@code 2h}
+     */
+    String maxLateness() default "";
 }

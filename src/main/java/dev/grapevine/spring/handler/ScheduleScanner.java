@@ -3,6 +3,7 @@ package dev.grapevine.spring.handler;
 import dev.grapevine.lease.Lease;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.lease.Schedule;
+import dev.grapevine.lease.TaskOptions;
 import dev.grapevine.spring.support.ScheduledTask;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
@@ -54,7 +55,7 @@ final class ScheduleScanner {
                             context.getBeanProvider(Leases.class).getIfAvailable())
                     .map(leases -> {
                         leases.lastRun(name); // validates the name
-                        return new ScheduledTask(name, schedule, leases, observed(name, invoker));
+                        return new ScheduledTask(name, schedule, options(annotation), leases, observed(name, invoker));
                     }));
         } catch (IllegalArgumentException | DateTimeException | ArithmeticException wrong) {
             throw method.invalid(String.valueOf(wrong.getMessage()), wrong);
@@ -74,6 +75,19 @@ final class ScheduleScanner {
                 isSet(rate)
                         ? Schedule.fixedRate(DurationStyle.detectAndParse(rate))
                         : CronSchedule.of(cron, ZoneId.of(resolve(annotation.zone()))));
+    }
+
+    private TaskOptions options(GrapevineScheduled annotation) {
+        String repeats = resolve(annotation.maxRepeats());
+        String lateness = resolve(annotation.maxLateness());
+        if (!repeats.matches("\\d{1,9}")) {
+            throw new IllegalArgumentException("maxRepeats must be a number from 0, but was '" + repeats + "'");
+        }
+        if (lateness.matches("\\d+")) {
+            throw new IllegalArgumentException("maxLateness needs a unit, as in " + lateness + "s");
+        }
+        TaskOptions options = TaskOptions.defaults().withMaxRepeats(Integer.parseInt(repeats));
+        return lateness.isEmpty() ? options : options.withMaxLateness(DurationStyle.detectAndParse(lateness));
     }
 
     /** Gives each run an observation, and so a trace, as {@code @Scheduled} does. */

@@ -4,6 +4,7 @@ import dev.grapevine.lease.Lease;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.lease.Schedule;
 import dev.grapevine.lease.ScheduledRun;
+import dev.grapevine.lease.TaskOptions;
 import dev.grapevine.membership.Member;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,6 +47,20 @@ record RestartableLeases(NodeScoped<Leases> leases) implements Leases {
     public Flux<ScheduledRun> schedule(
             String name, Schedule schedule, BiFunction<? super Lease, ? super Instant, ? extends Publisher<?>> task) {
         return leases.stream(now -> now.schedule(name, schedule, task));
+    }
+
+    @Override
+    public Flux<ScheduledRun> schedule(
+            String name,
+            Schedule schedule,
+            TaskOptions options,
+            BiFunction<? super Lease, ? super Instant, ? extends Publisher<?>> task) {
+        return leases.stream(now -> now.schedule(name, schedule, options, task));
+    }
+
+    @Override
+    public Flux<ScheduledRun> runNow(String name) {
+        return leases.get().runNow(name);
     }
 
     @Override

@@ -5,6 +5,7 @@ import dev.grapevine.lease.Leases;
 import dev.grapevine.lease.Schedule;
 import dev.grapevine.lease.ScheduledRun;
 import dev.grapevine.lease.ScheduledRun.Status;
+import dev.grapevine.lease.TaskOptions;
 import dev.grapevine.runtime.SystemEnvironment;
 import java.time.Instant;
 import java.util.Map;
@@ -23,6 +24,7 @@ public final class ScheduledTask {
 
     private final String name;
     private final Schedule schedule;
+    private final TaskOptions options;
     private final Leases leases;
     private final BiFunction<Lease, Instant, Publisher<?>> method;
     private final Map<Status, Long> runs = new ConcurrentHashMap<>();
@@ -30,16 +32,21 @@ public final class ScheduledTask {
     private volatile @Nullable Instant startedAt;
 
     public ScheduledTask(
-            String name, Schedule schedule, Leases leases, BiFunction<Lease, Instant, Publisher<?>> method) {
+            String name,
+            Schedule schedule,
+            TaskOptions options,
+            Leases leases,
+            BiFunction<Lease, Instant, Publisher<?>> method) {
         this.name = name;
         this.schedule = schedule;
+        this.options = options;
         this.leases = leases;
         this.method = method;
     }
 
     public Disposable start() {
         startedAt = SystemEnvironment.wallClock().instant();
-        return leases.schedule(name, schedule, method)
+        return leases.schedule(name, schedule, options, method)
                 .subscribe(this::count, error -> LoggerFactory.getLogger(ScheduledTask.class)
                         .error("The scheduled task '{}' no longer runs on this instance", name, error));
     }

@@ -40,8 +40,16 @@ class LeaseFormatTest {
     void aTaskRecordKeepsItsFormat() {
         assertFormat(
                 TaskRecord.CODEC,
-                new TaskRecord(at(1), at(2), at(3), "a", Status.FAILED, 4, 5),
+                new TaskRecord(at(1), at(2), at(3), "a", Status.FAILED, 4, 5, 0),
                 "0000000000000001 0000000000000002 0000000000000003 0001 61 02 0000000000000004 0000000000000005");
+    }
+
+    @Test
+    void theRepeatsOfARunFollowTheFieldsOfVersion1() {
+        assertFormat(
+                TaskRecord.CODEC,
+                new TaskRecord(at(1), at(2), at(3), "a", Status.RUNNING, 4, 5, 6),
+                "0000000000000001 0000000000000002 0000000000000003 0001 61 00 0000000000000004 0000000000000005 00000006");
     }
 
     private static Instant at(long millis) {

@@ -178,6 +178,9 @@ class ScheduledMethodsTest {
             zone=Berlin                     | Unknown time-zone ID: Berlin
             rate=5s                         | set either cron or fixedRate
             task=                           | must be 1 to 1024 characters
+            repeats=-1                      | maxRepeats must be a number from 0
+            lateness=3600                   | maxLateness needs a unit
+            lateness=10ms                   | maxLateness must be at least 1 s
             task=other                      | the name 'other' is already used by
             """)
     @Tag("ci")
@@ -255,7 +258,13 @@ class ScheduledMethodsTest {
     }
 
     static class Configurable {
-        @GrapevineScheduled(name = "${task:a}", cron = "${cron:@daily}", zone = "${zone:UTC}", fixedRate = "${rate:}")
+        @GrapevineScheduled(
+                name = "${task:a}",
+                cron = "${cron:@daily}",
+                zone = "${zone:UTC}",
+                fixedRate = "${rate:}",
+                maxRepeats = "${repeats:0}",
+                maxLateness = "${lateness:}")
         void configured() {}
 
         @GrapevineScheduled(name = "other", cron = "@daily")
