@@ -8,11 +8,13 @@ import dev.grapevine.protocol.leases.LeaseTerms.Quorum;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.replicated.Replicas;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -37,6 +39,9 @@ public final class LeaseRuntime {
     static final int MAX_REQUESTS = 16_384;
 
     static final String STOPPING = "the node is stopping";
+
+    /** One for each subscription to a scheduled task. */
+    final List<TaskTrigger> triggers = new CopyOnWriteArrayList<>();
 
     private final LeaseNode node;
     private final Set<LeaseRequest> requests = ConcurrentHashMap.newKeySet();
