@@ -183,7 +183,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The scheduled task {{ $labels.task }} of {{ or $labels.application $labels.job }} has been due for {{ $value | humanizeDuration }}'
-          remedy: A run hangs, or too few instances are up for a majority. Their logs say which.
+          remedy: A run hangs, too few instances are up for a majority, or the run was too late to start. Their logs say which.
+
+      - alert: GrapevineScheduleInterrupted
+        expr: max by (cluster, namespace, job, application, task) (grapevine_schedule_interrupted) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The last run of the scheduled task {{ $labels.task }} of {{ or $labels.application $labels.job }} was interrupted'
+          remedy: Check what it left undone, and run the task now. If it is idempotent, set or raise `maxRepeats`.
 
       - alert: GrapevineJobsFailing
         # Relative to the successes, because a busy queue always has a few jobs in their backoff.

@@ -208,12 +208,15 @@ tests:
       - {series: 'grapevine_jobs_stored_bytes{instance="b", namespace="busy", queue="other"}', values: 62914560x35}
       - {series: 'grapevine_schedule_next_seconds{instance="a", namespace="lasting", task="report"}', values: 60x35}
       - {series: 'grapevine_schedule_next_seconds{instance="a", namespace="busy", task="report"}', values: 0+60x35}
+      - {series: 'grapevine_schedule_interrupted{instance="a", namespace="lasting", task="report"}', values: _x10 1x25}
+      - {series: 'grapevine_schedule_interrupted{instance="a", namespace="busy", task="report"}', values: 0x10 1 0x23}
     promql_expr_test:
       - expr: *fired
         eval_time: 35m
         exp_samples:
           - {value: 1, labels: '{alertname="GrapevineJobsOverdue", namespace="lasting"}'}
           - {value: 1, labels: '{alertname="GrapevineScheduleOverdue", namespace="lasting"}'}
+          - {value: 1, labels: '{alertname="GrapevineScheduleInterrupted", namespace="lasting"}'}
           - {value: 1, labels: '{alertname="GrapevineJobsFailing", namespace="lasting"}'}
           - {value: 1, labels: '{alertname="GrapevineDeadJobsStored", namespace="lasting"}'}
           - {value: 1, labels: '{alertname="GrapevineQueueNearCapacity", namespace="lasting"}'}

@@ -5,6 +5,7 @@ import dev.grapevine.lease.ScheduledRun.Status;
 import dev.grapevine.spring.support.ScheduledTask;
 import dev.grapevine.spring.support.ScheduledTasks;
 import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.TimeGauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
@@ -28,7 +29,16 @@ record ScheduleMeters(ScheduledTasks tasks) implements MeterBinder {
             count(registry, task, "skipped", ScheduledTask::skipped);
             time(registry, task, "last", same -> same.lastRun().map(ScheduledRun::planned));
             time(registry, task, "next", ScheduledTask::nextRun);
+            // In a deploy, the instance that counts an interruption may stop before it is scraped.
+            Gauge.builder("grapevine.schedule.interrupted", task, ScheduleMeters::interrupted)
+                    .tag("task", task.name())
+                    .description("1 if a task's last run in the cluster was interrupted and not repeated")
+                    .register(registry);
         });
+    }
+
+    private static double interrupted(ScheduledTask task) {
+        return task.lastRun().filter(run -> run.status() == Status.INTERRUPTED).isPresent() ? 1 : 0;
     }
 
     private static void count(
