@@ -1,6 +1,7 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.lease.Leases;
 import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.spring.support.ScheduledTasks;
 import org.springframework.beans.factory.ObjectProvider;
@@ -48,6 +49,23 @@ public class GrapevineEndpointAutoConfiguration {
     GrapevineBackupEndpoint grapevineBackupEndpoint(Grapevine grapevine, Environment environment) {
         return new GrapevineBackupEndpoint(
                 grapevine, StorageConfigurer.backupPath(environment), SystemEnvironment.wallClock());
+    }
+
+    /** Needs its own property, so that an application that has opened all endpoints does not gain it by an upgrade. */
+    @Bean
+    @ConditionalOnBean(Grapevine.class)
+    @ConditionalOnProperty("management.endpoint.grapevinetasks.access")
+    @ConditionalOnAvailableEndpoint
+    GrapevineTasksEndpoint grapevineTasksEndpoint(ObjectProvider<Leases> leases) {
+        return new GrapevineTasksEndpoint(leases::getObject);
+    }
+
+    @Bean
+    @ConditionalOnBean(Grapevine.class)
+    @ConditionalOnProperty("management.endpoint.grapevinevoters.access")
+    @ConditionalOnAvailableEndpoint
+    GrapevineVotersEndpoint grapevineVotersEndpoint(Grapevine grapevine) {
+        return new GrapevineVotersEndpoint(grapevine);
     }
 
     @Bean

@@ -1,0 +1,43 @@
+package dev.grapevine.spring;
+
+import dev.grapevine.lease.LeaseException;
+import dev.grapevine.lease.LeaseHeldException;
+import dev.grapevine.lease.Leases;
+import dev.grapevine.spring.GrapevineEndpointWebExtension.RunView;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.actuate.endpoint.Access;
+import org.springframework.boot.actuate.endpoint.OperationResponseBody;
+import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
+
+/** Starts a scheduled task on this instance. */
+@WebEndpoint(id = "grapevinetasks", defaultAccess = Access.NONE)
+final class GrapevineTasksEndpoint {
+
+    record Start(@Nullable RunView run, @Nullable String error) implements OperationResponseBody {}
+
+    private final Supplier<Leases> leases;
+
+    GrapevineTasksEndpoint(Supplier<Leases> leases) {
+        this.leases = leases;
+    }
+
+    /** Answers when the run has started, because it may outlast any request. */
+    @WriteOperation
+    public WebEndpointResponse<Start> run(String name) {
+        try {
+            RunView run = leases.get().runNow(name).map(RunView::of).blockFirst();
+            return new WebEndpointResponse<>(new Start(run, null), 202);
+        } catch (IllegalArgumentException unknown) {
+            return refusal(unknown, 400);
+        } catch (LeaseException refused) {
+            return refusal(refused, refused instanceof LeaseHeldException ? 409 : 503);
+        }
+    }
+
+    private static WebEndpointResponse<Start> refusal(RuntimeException error, int status) {
+        return new WebEndpointResponse<>(new Start(null, error.getMessage()), status);
+    }
+}
