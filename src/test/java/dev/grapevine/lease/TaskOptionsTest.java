@@ -84,6 +84,23 @@ class TaskOptionsTest {
     }
 
     @Test
+    void theNewestMemberRepeatsARunAlthoughOthersFindItFirst() {
+        task = Mono::never;
+        start(REPEATING);
+        awaitStarts(1);
+        cluster.grow(4);
+        cluster.advance(ofSeconds(5));
+        subscriptions.get(3).dispose();
+
+        subscriptions.get(runner).dispose();
+        cluster.advance(ofSeconds(4));
+        schedule(3, REPEATING);
+        awaitStarts(2);
+
+        assertThat(runner).isEqualTo(3);
+    }
+
+    @Test
     void aFailedRunIsNotRepeatedAndTheHeadStartDoesNotMakeTheNextTooLate() {
         task = () -> Mono.error(new IllegalStateException("broken"));
         schedule(0, REPEATING.withMaxLateness(ofSeconds(1)));

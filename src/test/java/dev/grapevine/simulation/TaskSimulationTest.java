@@ -113,6 +113,7 @@ class TaskSimulationTest {
                     new ArrayList<>(IntStream.range(0, cluster.size()).boxed().toList());
             while (!old.isEmpty()) {
                 int member = old.remove(Math.max(0, old.indexOf(runner)));
+                int expected = member == runner ? starts + 1 : starts;
                 if (hasSurge) {
                     add();
                     cluster.stop(member);
@@ -121,7 +122,7 @@ class TaskSimulationTest {
                     cluster.advance(upTo(20));
                     add();
                 }
-                cluster.advance(upTo(30));
+                awaitStart(expected);
             }
         }
 
