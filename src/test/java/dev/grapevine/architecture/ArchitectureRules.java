@@ -81,7 +81,17 @@ final class ArchitectureRules {
             List.of("internal", "bytes", "header", "membership", "clock", "crdt", "protocol");
 
     private static final List<String> CORES = List.of(
-            "membership", "topics", "stores", "overlay", "health", "writes", "tuning", "conduct", "calls", "jobs");
+            "membership",
+            "topics",
+            "stores",
+            "overlay",
+            "health",
+            "writes",
+            "tuning",
+            "conduct",
+            "calls",
+            "jobs",
+            "leases");
 
     /** Cores whose settings users reach by a package that is named after the algorithm. */
     private static final Map<String, String> SETTINGS =

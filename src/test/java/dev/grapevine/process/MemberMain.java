@@ -60,7 +60,7 @@ final class MemberMain {
         run(builder.build());
     }
 
-    private static Map<Address, Address> parseDetours(String property) {
+    static Map<Address, Address> parseDetours(String property) {
         Map<Address, Address> detours = new TreeMap<>();
         for (String detour : property.split(",")) {
             String[] addresses = detour.split("=", 2);

@@ -1,7 +1,5 @@
 package dev.grapevine.protocol.leases;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-
 import dev.grapevine.protocol.leases.Claim.State;
 import dev.grapevine.protocol.leases.LeaseCore.Outcome;
 import dev.grapevine.protocol.leases.LeaseTerms.Quorum;
@@ -13,9 +11,9 @@ import java.util.List;
 /** Removes the entries that are no longer needed, after confirming the highest of their tokens as the floor. */
 record ClaimSweeper(ClaimTable table, LeaseAgenda agenda, Quorum rule) {
 
-    private static final long INTERVAL = SECONDS.toNanos(10);
-    private static final long OWN_RETENTION = SECONDS.toNanos(5);
-    private static final long FOREIGN_RETENTION = SECONDS.toNanos(30);
+    private static final long INTERVAL = 10_000_000_000L;
+    private static final long OWN_RETENTION = 5_000_000_000L;
+    private static final long FOREIGN_RETENTION = 30_000_000_000L;
     private static final int REMOVALS_PER_STEP = 256;
 
     void schedule() {

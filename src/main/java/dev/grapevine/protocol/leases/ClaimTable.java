@@ -3,16 +3,16 @@ package dev.grapevine.protocol.leases;
 import dev.grapevine.protocol.leases.Claim.State;
 import dev.grapevine.protocol.leases.Rivals.Entry;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The entries of the store of claims, with the time at which this member first saw each. The store has no time to live,
- * because a clock that is ahead would hide a live claim. Any thread may read the table.
+ * because a clock that is ahead would hide a live claim.
  */
 final class ClaimTable {
 
@@ -24,7 +24,7 @@ final class ClaimTable {
     private final LeaseAgenda agenda;
 
     /** The lists are replaced, never changed. */
-    private final Map<String, List<Entry>> byName = new ConcurrentHashMap<>();
+    private final Map<String, List<Entry>> byName = new LinkedHashMap<>();
 
     private long version;
 

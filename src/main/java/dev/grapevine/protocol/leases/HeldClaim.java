@@ -1,7 +1,5 @@
 package dev.grapevine.protocol.leases;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-
 import dev.grapevine.protocol.leases.Claim.State;
 import dev.grapevine.protocol.leases.LeaseAgenda.Timer;
 import dev.grapevine.protocol.leases.LeaseCore.Request;
@@ -16,7 +14,7 @@ final class HeldClaim {
      * For this long, a claim passes to the next local request without a round trip, and is not yet marked as held. Most
      * locks are released sooner, which saves that write.
      */
-    private static final long BURST_NANOS = MILLISECONDS.toNanos(10);
+    private static final long BURST_NANOS = 10_000_000L;
 
     final LeaseTerms terms;
 

@@ -1,8 +1,5 @@
 package dev.grapevine.protocol.leases;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import static java.util.concurrent.TimeUnit.SECONDS;
-
 import dev.grapevine.protocol.leases.Claim.State;
 import dev.grapevine.protocol.leases.LeaseAgenda.Timer;
 import dev.grapevine.protocol.leases.LeaseCore.Outcome;
@@ -27,10 +24,10 @@ import org.jspecify.annotations.Nullable;
 final class LeaseContender {
 
     /** How long the first two tickets each get to claim a free lease. It doubles with collisions, for slow networks. */
-    private static final long TURN_NANOS = MILLISECONDS.toNanos(200);
+    private static final long TURN_NANOS = 200_000_000L;
 
-    private static final long RETRY_NANOS = MILLISECONDS.toNanos(200);
-    private static final long RELEASE_NANOS = SECONDS.toNanos(1);
+    private static final long RETRY_NANOS = 200_000_000L;
+    private static final long RELEASE_NANOS = 1_000_000_000L;
     private static final int TOKENS_PER_CLAIM = 64;
 
     private final ClaimKey key;
@@ -177,7 +174,7 @@ final class LeaseContender {
     private void claim(Rivals rivals) {
         Time now = agenda.now;
         long highest = Math.max(Math.max(rivals.highestToken(), table.floor()), lastToken);
-        long token = Math.max(highest + 1, MILLISECONDS.toMicros(now.wallMillis()));
+        long token = Math.max(highest + 1, now.wallMillis() * 1_000);
         long maxToken = token + TOKENS_PER_CLAIM - 1;
         freeToken = -1;
         table.write(key, State.CLAIMED, maxToken, ticket, terms, 0);

@@ -1,7 +1,5 @@
 package dev.grapevine.protocol.leases;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-
 import dev.grapevine.protocol.leases.LeaseTerms.Quorum;
 import dev.grapevine.protocol.leases.Rivals.Entry;
 import dev.grapevine.protocol.step.Time;
@@ -23,10 +21,10 @@ public final class LeaseCore {
     public static final String STORE = "grapevine.leases";
 
     /** The timeout of one confirmed read or write. */
-    public static final long CALL_NANOS = SECONDS.toNanos(3);
+    public static final long CALL_NANOS = 3_000_000_000L;
 
     /** How long a request may take, after its wait, to learn whether the lease is held. */
-    public static final long DECISION_NANOS = SECONDS.toNanos(5);
+    public static final long DECISION_NANOS = 5_000_000_000L;
 
     private static final int REWRITES_PER_RENEWAL = 256;
 
@@ -130,7 +128,7 @@ public final class LeaseCore {
         return agenda.untilTimer();
     }
 
-    /** Returns the other owner that holds a name, given its current entries. May be called on any thread. */
+    /** Returns the other owner that holds a name, given its current entries. Changes nothing. */
     public @Nullable String holder(Map<ClaimKey, Claim> claims, long now) {
         List<Entry> entries = new ArrayList<>();
         claims.forEach((key, claim) -> entries.add(table.observed(key, claim, now)));

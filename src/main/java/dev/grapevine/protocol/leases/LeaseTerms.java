@@ -1,7 +1,5 @@
 package dev.grapevine.protocol.leases;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-
 import dev.grapevine.protocol.step.Time;
 
 /** The rule and the timing of a lease. All times are in nanoseconds. */
@@ -41,7 +39,7 @@ public record LeaseTerms(Quorum rule, long leaseTime) {
 
     /** Uses both clocks, since the monotonic one may stand still while a virtual machine is suspended. */
     public long remaining(Time confirmedAt, Time now) {
-        long byWallClock = MILLISECONDS.toNanos(now.wallMillis() - confirmedAt.wallMillis());
+        long byWallClock = (now.wallMillis() - confirmedAt.wallMillis()) * 1_000_000;
         return validity() - Math.max(now.nanos() - confirmedAt.nanos(), byWallClock);
     }
 }

@@ -22,7 +22,6 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.replicated.Replicas;
-import dev.grapevine.runtime.store.StoreView;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -45,7 +44,6 @@ import org.slf4j.LoggerFactory;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.scheduler.Scheduler;
-import reactor.core.scheduler.Schedulers;
 
 /**
  * Runs a bound node's {@link LeaseCore} in turns on the event loop, between the steps of the node's own core, and applies
@@ -60,7 +58,6 @@ final class LeaseLoop {
     private final LeaseNode node;
     private final Scheduler eventLoop;
     private final Predicate<Replicas> isOrphaned;
-    private final StoreView store;
     private final String self;
     private final LeaseCore core;
 
@@ -89,7 +86,6 @@ final class LeaseLoop {
         this.node = node;
         this.eventLoop = eventLoop;
         this.isOrphaned = isOrphaned;
-        this.store = node.claims();
         this.self = ClaimKey.ownerOf(node.self().origin());
         this.core = new LeaseCore(self, sweepRule, node.now());
     }
@@ -99,7 +95,7 @@ final class LeaseLoop {
         if (hasLeft) {
             post(core::leave);
         }
-        post(() -> store.versions(Schedulers.immediate())
+        post(() -> node.claimChanges()
                 .filter(version -> !isWriting)
                 .doOnTerminate(timer::dispose)
                 .subscribe(version -> wake()));
@@ -162,6 +158,12 @@ final class LeaseLoop {
     private void turn() {
         List<LeaseEffect.Write> changes = changes();
         Time now = node.now(); // not before the changes were seen
+        apply(step(changes, now));
+        wakeAfter(now, inputs.isEmpty() || isScheduled.get() ? core.untilStep() : 1);
+    }
+
+    /** Synchronized with {@link #otherHolder}. */
+    private synchronized List<LeaseEffect> step(List<LeaseEffect.Write> changes, Time now) {
         core.begin(changes, now);
         while (!results.isEmpty()) {
             results.remove().run();
@@ -169,13 +171,12 @@ final class LeaseLoop {
         for (int i = 0; i < INPUTS_PER_TURN && !inputs.isEmpty(); i++) {
             inputs.remove().run();
         }
-        apply(core.end());
-        wakeAfter(now, inputs.isEmpty() || isScheduled.get() ? core.untilStep() : 1);
+        return core.end();
     }
 
     private List<LeaseEffect.Write> changes() {
         List<LeaseEffect.Write> changes = new ArrayList<>();
-        SortedTree<Siblings> current = store.entries();
+        SortedTree<Siblings> current = node.claims();
         current.changesSince(observed)
                 .forEachRemaining(change ->
                         changes.add(new LeaseEffect.Write(ClaimKey.decode(change.key()), decode(change.after()))));
@@ -319,7 +320,7 @@ final class LeaseLoop {
     Optional<String> otherHolder(LeaseName id) {
         Bytes prefix = Bytes.utf8(id.prefix());
         Map<ClaimKey, Claim> claims = new LinkedHashMap<>();
-        Iterator<Map.Entry<Bytes, Siblings>> entries = store.entries().iterator(prefix);
+        Iterator<Map.Entry<Bytes, Siblings>> entries = node.claims().iterator(prefix);
         while (entries.hasNext()) {
             Map.Entry<Bytes, Siblings> entry = entries.next();
             if (!entry.getKey().startsWith(prefix)) {
@@ -327,6 +328,8 @@ final class LeaseLoop {
             }
             claims.compute(ClaimKey.decode(entry.getKey()), (same, none) -> decode(entry.getValue()));
         }
-        return Optional.ofNullable(core.holder(claims, node.now().nanos()));
+        synchronized (this) {
+            return Optional.ofNullable(core.holder(claims, node.now().nanos()));
+        }
     }
 }

@@ -1,6 +1,8 @@
 package dev.grapevine.runtime.lease;
 
 import dev.grapevine.codec.Codec;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.leases.LeaseEffect;
 import dev.grapevine.protocol.step.Input;
@@ -8,10 +10,10 @@ import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.ReplicatedMap;
-import dev.grapevine.runtime.store.StoreView;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
@@ -20,7 +22,10 @@ public interface LeaseNode {
 
     <V> ReplicatedMap<String, V> map(String name, Codec<V> values, MapOptions<V> options);
 
-    StoreView claims();
+    SortedTree<Siblings> claims();
+
+    /** Emits within each step that changes the claims, until the node stops. */
+    Flux<?> claimChanges();
 
     /** Applies writes to the claims, unless the node has handed over its state. Runs on the event loop. */
     void writeClaims(List<Input.Write> writes);

@@ -33,7 +33,7 @@ final class LeaseRequest implements Lease {
 
     private volatile long token;
     private volatile boolean isCancelled;
-    private boolean isInvalidated;
+    private volatile boolean isInvalidated;
     private Supplier<@Nullable Throwable> renewalFailure = () -> null;
     private @Nullable LeaseLostException loss;
 
@@ -125,7 +125,7 @@ final class LeaseRequest implements Lease {
         return loss;
     }
 
-    synchronized boolean isInvalidated() {
+    boolean isInvalidated() {
         return isInvalidated;
     }
 

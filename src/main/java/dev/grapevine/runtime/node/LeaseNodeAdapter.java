@@ -2,6 +2,8 @@ package dev.grapevine.runtime.node;
 
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.leases.LeaseCore;
 import dev.grapevine.protocol.leases.LeaseEffect;
@@ -14,15 +16,16 @@ import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.runtime.lease.LeaseNode;
 import dev.grapevine.runtime.store.ConfirmationTracker;
-import dev.grapevine.runtime.store.StoreView;
 import dev.grapevine.runtime.support.TaskDispatcher;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
 
 /** Presents a node's components to its leases. */
 public record LeaseNodeAdapter(
@@ -34,8 +37,13 @@ public record LeaseNodeAdapter(
     }
 
     @Override
-    public StoreView claims() {
-        return node.views().stores().of(LeaseCore.STORE);
+    public SortedTree<Siblings> claims() {
+        return node.views().stores().of(LeaseCore.STORE).entries();
+    }
+
+    @Override
+    public Flux<?> claimChanges() {
+        return node.views().stores().of(LeaseCore.STORE).versions(Schedulers.immediate());
     }
 
     @Override

@@ -90,6 +90,17 @@ class ConfirmationCoordinatorTest {
     }
 
     @Test
+    void anAnswerIsTheReadAfterAWriteOnlyIfItShowsThatWrite() {
+        at.write("k", "v");
+        List<Effect.Send> questions = ask(1, What.WRITTEN_THEN_READ);
+        answer(THIRD, STORE, number(questions, THIRD), context(Map.of(SELF, 1L)));
+        answer(PEER, STORE, number(questions, PEER), CausalContext.EMPTY);
+
+        assertThat(answer(PEER, STORE, number(questions, PEER), context(Map.of(SELF, 1L, PEER, 1L))))
+                .noneMatch(Confirmed.class::isInstance);
+    }
+
+    @Test
     void whoClaimsToHaveEverythingIsWaitedForUntilTheLimitAtTheMost() {
         at.write("k", "v");
         List<Effect.Send> questions = ask(1, What.CAUGHT_UP);
