@@ -87,7 +87,7 @@ class MixedLocksProcessTest {
         properties.put(MemberProcess.CLASS_PATH, classPath);
         properties.put(LockingMember.FENCE, fence.toString());
         List<String> addresses = network.addresses();
-        return cluster.launch("m" + index, addresses.get(index), addresses.subList(0, index), properties, List.of());
+        return cluster.launch("m" + index, addresses.get(index), addresses, properties, List.of());
     }
 
     private static void assertGetsNothing(MemberProcess member, Duration time) throws InterruptedException {

@@ -3,6 +3,7 @@ package dev.grapevine.protocol.leases;
 import dev.grapevine.protocol.leases.LeaseCore.Outcome;
 import dev.grapevine.protocol.leases.LeaseTerms.Quorum;
 import dev.grapevine.protocol.step.Time;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +23,9 @@ final class LeaseAgenda {
 
     /** Beyond this many shared confirmations of a quorum, callers wait for the next. */
     private static final int MAX_IN_FLIGHT = 8;
+
+    /** New claims wait while a quorum has this many callers, so that a burst cannot make all confirmations time out. */
+    private static final int MAX_CALLERS = 512;
 
     /** Runs one action in the first step at or after its time. */
     final class Timer {
@@ -53,8 +58,10 @@ final class LeaseAgenda {
     /** The callers that will share a quorum's next confirmation. */
     private static final class Batch {
         final List<Consumer<Outcome>> callers = new ArrayList<>();
+        final Queue<Runnable> deferred = new ArrayDeque<>();
         boolean reads;
         int inFlight;
+        int unanswered;
     }
 
     private final NavigableSet<Due> timers =
@@ -95,9 +102,23 @@ final class LeaseAgenda {
         effects.add(effect);
     }
 
+    private Batch batch(Quorum quorum) {
+        return batches.computeIfAbsent(quorum, unused -> new Batch());
+    }
+
+    boolean hasCapacity(Quorum quorum) {
+        return batch(quorum).unanswered < MAX_CALLERS;
+    }
+
+    /** Runs an action when the quorum {@link #hasCapacity} again. */
+    void defer(Quorum quorum, Runnable action) {
+        batch(quorum).deferred.add(action);
+    }
+
     /** Confirms the writes so far, together with those of other callers. */
     void confirm(Quorum quorum, boolean reads, Consumer<Outcome> caller) {
-        Batch batch = batches.computeIfAbsent(quorum, unused -> new Batch());
+        Batch batch = batch(quorum);
+        batch.unanswered++;
         batch.callers.add(caller);
         batch.reads |= reads;
     }
@@ -133,6 +154,10 @@ final class LeaseAgenda {
         confirmNow(quorum, batch.reads, LeaseCore.CALL_NANOS, outcome -> {
             batch.inFlight--;
             callers.forEach(caller -> caller.accept(outcome));
+            batch.unanswered -= callers.size();
+            while (hasCapacity(quorum) && !batch.deferred.isEmpty()) {
+                batch.deferred.remove().run();
+            }
         });
         batch.inFlight++;
         batch.callers.clear();

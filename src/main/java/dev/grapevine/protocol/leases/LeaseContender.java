@@ -46,7 +46,7 @@ final class LeaseContender {
     private LeaseTerms terms;
     private @Nullable HeldClaim held;
 
-    /** Whether a confirmation, or the backoff after its failure, is pending. */
+    /** Whether it waits for capacity, a confirmation, or the backoff after a failure. */
     private boolean isBusy;
 
     private boolean isAborted;
@@ -149,11 +149,14 @@ final class LeaseContender {
         }
         freeToken = blocker == null ? freeToken : -1;
         long delay = blocker == null ? untilOwnTurn(rivals, now) : blocker.remaining(now);
-        if (delay <= 0) {
-            claim(rivals);
-        } else {
+        if (delay > 0) {
             standInLine();
             timer.set(Math.min(delay, terms.leaseTime()), this::advance);
+        } else if (agenda.hasCapacity(terms.rule())) {
+            claim(rivals);
+        } else {
+            isBusy = true;
+            agenda.defer(terms.rule(), this::resume);
         }
     }
 
@@ -266,10 +269,12 @@ final class LeaseContender {
         isFailing = true;
         refuse(overdue, Reason.UNCONFIRMED);
         withdraw();
-        timer.set(queue.isEmpty() ? 0 : RETRY_NANOS, () -> {
-            isBusy = false;
-            advance();
-        });
+        timer.set(queue.isEmpty() ? 0 : RETRY_NANOS, this::resume);
+    }
+
+    private void resume() {
+        isBusy = false;
+        advance();
     }
 
     /** Takes a ticket if a request waits, and withdraws otherwise. */

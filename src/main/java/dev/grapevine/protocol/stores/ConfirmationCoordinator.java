@@ -90,7 +90,10 @@ final class ConfirmationCoordinator {
     /** Starts a call; {@code key} and {@code write} are null unless it writes. */
     void begin(
             Confirm wanted, @Nullable Bytes key, @Nullable Runnable write, Set<Origin> members, Time now, Effects out) {
-        String twin = stores.twin(wanted.store());
+        // Only jobs and leases confirm earlier writes, and their stores have no twin.
+        boolean isOfMap =
+                key != null || wanted.what() == Confirm.What.CAUGHT_UP || wanted.what() == Confirm.What.CONVERGED;
+        String twin = isOfMap ? stores.twin(wanted.store()) : null;
         List<String> names = twin == null ? List.of(wanted.store()) : List.of(wanted.store(), twin);
         PendingCall call = new PendingCall(wanted, names, now.nanos(), lastQuery, key);
         if (key != null) {

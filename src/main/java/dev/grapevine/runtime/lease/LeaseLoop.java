@@ -79,6 +79,7 @@ final class LeaseLoop {
 
     private SortedTree<Siblings> observed = SortedTree.empty();
     private @Nullable Long timerAt;
+    private volatile boolean isBacklogged;
     private boolean isWriting;
     private long lastId;
 
@@ -145,10 +146,15 @@ final class LeaseLoop {
     private void wake() {
         if (isScheduled.compareAndSet(false, true)) {
             try {
-                eventLoop.schedule(() -> {
+                Runnable turn = () -> {
                     isScheduled.set(false);
                     turn();
-                });
+                };
+                if (isBacklogged) {
+                    eventLoop.schedule(turn, 1, NANOSECONDS); // a timer lets the sockets have their turn first
+                } else {
+                    eventLoop.schedule(turn);
+                }
             } catch (RejectedExecutionException stopped) {
                 timer.dispose(); // the stop has ended the requests
             }
@@ -159,7 +165,10 @@ final class LeaseLoop {
         List<LeaseEffect.Write> changes = changes();
         Time now = node.now(); // not before the changes were seen
         apply(step(changes, now));
-        wakeAfter(now, inputs.isEmpty() || isScheduled.get() ? core.untilStep() : 1);
+        wakeAfter(now, core.untilStep());
+        if (!inputs.isEmpty()) {
+            wake();
+        }
     }
 
     /** Synchronized with {@link #otherHolder}. */
@@ -168,9 +177,11 @@ final class LeaseLoop {
         while (!results.isEmpty()) {
             results.remove().run();
         }
-        for (int i = 0; i < INPUTS_PER_TURN && !inputs.isEmpty(); i++) {
+        int taken = 0;
+        for (; taken < INPUTS_PER_TURN && !inputs.isEmpty(); taken++) {
             inputs.remove().run();
         }
+        isBacklogged = taken == INPUTS_PER_TURN;
         return core.end();
     }
 

@@ -173,21 +173,23 @@ class LeaseCoreTest {
     }
 
     @Test
-    void thousandsOfLocksShareOneConfirmationAndABoundedNumberOfWrites() {
+    void thousandsOfLocksAreClaimedInBatchesAndRenewedWithABoundedNumberOfWrites() {
         int locks = 2_048;
         assertThat(step(0, () -> IntStream.range(0, locks)
                         .forEach(id -> core.acquire(new Request(id, id + "/", MAJORITY, 0)))))
                 .filteredOn(Confirm.class::isInstance)
                 .containsExactly(call(1, true));
-        confirm(1, 1);
+        for (int batch = 1; batch <= 4; batch++) {
+            assertThat(confirm(1, batch)).filteredOn(Granted.class::isInstance).hasSize(512);
+        }
         observe(11);
 
         for (long round = 1; round < 20; round++) {
             assertThat(observe(2_000 * round))
                     .hasSizeLessThan(300)
                     .filteredOn(Confirm.class::isInstance)
-                    .containsExactly(renewal(round + 1, Quorum.MAJORITY));
-            assertThat(confirm(2_000 * round, round + 1)).hasSize(locks).allMatch(Renewed.class::isInstance);
+                    .containsExactly(renewal(round + 4, Quorum.MAJORITY));
+            assertThat(confirm(2_000 * round, round + 4)).hasSize(locks).allMatch(Renewed.class::isInstance);
         }
     }
 
