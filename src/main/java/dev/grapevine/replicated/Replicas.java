@@ -36,7 +36,7 @@ public final class Replicas {
 
     /**
      * Returns a level that waits for a majority quorum: more than half of the expected members, or of those that
-     * ran together recently and have not left gracefully, if there are more of those.
+     * have joined and have neither left nor been retired, if there are more of those.
      *
      * <p>Any two majorities intersect, so a member that {@linkplain ReplicatedMap#caughtUp catches up} with one sees
      * every write that another has applied.

@@ -15,7 +15,7 @@ public final class QuorumView {
     /** The advice in errors about a missing majority. */
     public static final String ABSENT_VOTERS =
             "If half or more of the members were killed together, they count until they are"
-                    + " replaced or declared gone: make sure that they have stopped, then call retireAbsentMembers() or use the actuator endpoint";
+                    + " replaced or declared gone: make sure that they have stopped, then call retireAbsentMembers() or use the actuator endpoint grapevinevoters";
 
     private final int expected;
     private final LongSupplier wallMillis;
