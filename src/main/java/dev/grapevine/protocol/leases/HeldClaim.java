@@ -12,7 +12,7 @@ final class HeldClaim {
 
     /**
      * For this long, a claim passes to the next local request without a round trip, and is not yet marked as held. Most
-     * locks are released sooner, which saves that write.
+     * locks are released sooner, which saves that write and the confirmation of the release.
      */
     private static final long BURST_NANOS = 10_000_000L;
 

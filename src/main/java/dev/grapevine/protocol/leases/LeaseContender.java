@@ -232,7 +232,7 @@ final class LeaseContender {
         claim.grant(request, token);
     }
 
-    /** After the release, a {@code tryRun} on any member finds the lease free. A loss is reported without that wait. */
+    /** After the release, a {@code tryRun} on any member is not refused for it. A loss is reported without that wait. */
     private void release(HeldClaim claim, Request request) {
         LeaseEffect released = new LeaseEffect.Released(request.id());
         if (isAborted) { // a stopping node cannot wait for its cancelled work, so the others do
@@ -247,10 +247,12 @@ final class LeaseContender {
             agenda.emit(released);
             return;
         }
+        // Rivals wait for a claim that was never marked as held, instead of being refused.
+        boolean mayRefuseRivals = state() == State.HELD && !renewer.isReadByRivals(terms);
         claim.end();
         held = null;
         standInLine();
-        if (!isValid || renewer.isReadByRivals(terms)) {
+        if (!isValid || !mayRefuseRivals) {
             agenda.emit(released);
         } else {
             Timer timeout = agenda.timer();

@@ -80,14 +80,22 @@ class LeaseCoreTest {
     }
 
     @Test
-    void aFreeLockTakesOneConfirmationToAcquireAndOneToRelease() {
+    void aBriefLockTakesOneConfirmation() {
         assertThat(step(0, () -> core.acquire(request(1))))
                 .containsExactly(write(OWN, State.CLAIMED, 64, 1, 0), call(1, true));
         assertThat(confirm(1, 1)).containsExactly(new Granted(1, 1, at(0)));
         assertThat(step(2, () -> core.release(request(1))))
-                .containsExactly(write(OWN, State.RELEASED, 1, 2, 0), call(2, false));
-        assertThat(confirm(3, 2)).containsExactly(new Released(1));
+                .containsExactly(write(OWN, State.RELEASED, 1, 2, 0), new Released(1));
         assertThat(observe(5_000)).isEmpty();
+    }
+
+    @Test
+    void theReleaseOfALockThatWasMarkedAsHeldIsConfirmed() {
+        hold(MAJORITY);
+
+        assertThat(step(20, () -> core.release(request(1))))
+                .containsExactly(write(OWN, State.RELEASED, 1, 3, 0), call(2, false));
+        assertThat(confirm(21, 2)).containsExactly(new Released(1));
     }
 
     @Test
@@ -140,7 +148,7 @@ class LeaseCoreTest {
                     .containsExactly(new Granted(id + 1, id + 1, at(0)), new Released(id));
         }
         assertThat(step(2, () -> core.release(request(64))))
-                .containsExactly(write(OWN, State.WAITING, 64, 2, 2), call(2, false));
+                .containsExactly(write(OWN, State.WAITING, 64, 2, 2), new Released(64));
     }
 
     @Test
