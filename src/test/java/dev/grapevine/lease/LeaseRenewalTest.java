@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.TestScale;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.simulation.SimulatedCluster;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -77,6 +79,25 @@ class LeaseRenewalTest {
 
             assertThat(granted).as("seed %d", seed).singleElement().matches(Lease::isValid);
         }
+    }
+
+    /** In a larger majority, one round trip would not exclude a 0.4.0 member. */
+    @ParameterizedTest
+    @CsvSource({"3, true, 1", "5, false, 1", "5, true, 2"})
+    void aBriefLockTakesOneRoundTripUnlessAMajorityNeedsSeveralPeers(int members, boolean isMajority, long roundTrips) {
+        SimulatedCluster cluster = SimulatedCluster.builder()
+                .members(members)
+                .expectedMembers(members)
+                .latency(ofMillis(10), Duration.ZERO)
+                .seed(1)
+                .start();
+        Leases leases = cluster.node(0).leases(isMajority ? Replicas.majority() : Replicas.all());
+        cluster.advance(ofSeconds(10));
+        Duration start = cluster.time();
+
+        cluster.await(leases.tryRun("a", lease -> Mono.empty()), ofSeconds(1));
+
+        assertThat(cluster.time().minus(start).dividedBy(ofMillis(20))).isEqualTo(roundTrips);
     }
 
     @Test

@@ -164,7 +164,7 @@ final class LeaseLoop {
     private void turn() {
         List<LeaseEffect.Write> changes = changes();
         Time now = node.now(); // not before the changes were seen
-        apply(step(changes, now));
+        node.corked(() -> apply(step(changes, now)));
         wakeAfter(now, core.untilStep());
         if (!inputs.isEmpty()) {
             wake();

@@ -33,6 +33,9 @@ public interface LeaseNode {
     /** Must be subscribed to on the event loop, and terminates there. */
     Mono<Void> confirmClaims(LeaseEffect.Confirm confirm);
 
+    /** Runs steps on the event loop, and sends their frames together. */
+    void corked(Runnable steps);
+
     /** Returns the local member of a bound node. */
     Member self();
 

@@ -71,6 +71,7 @@ public final class PeerLinks implements AdmissionController.Room {
     private final Deque<PeerLink> replaced = new ArrayDeque<>();
 
     private final List<PeerLink> dirty = new ArrayList<>();
+    private boolean isCorked;
     private final LongSupplier nanos;
     private final Map<Lane, Long> reportedBytes = new EnumMap<>(Lane.class);
     private Outbox.@Nullable SizedFrame lastSent;
@@ -311,12 +312,26 @@ public final class PeerLinks implements AdmissionController.Room {
      */
     public boolean flush() {
         boolean any = !dirty.isEmpty();
+        if (isCorked) {
+            return any;
+        }
         for (int i = 0; i < dirty.size(); i++) {
             dirty.get(i).flush();
         }
         dirty.clear();
         lastSent = null;
         return any;
+    }
+
+    /** Sends the frames of several steps together, which saves a socket write and a wake-up of each peer. */
+    public void corked(Runnable steps) {
+        isCorked = true;
+        try {
+            steps.run();
+        } finally {
+            isCorked = false;
+            flush();
+        }
     }
 
     /**

@@ -19,6 +19,7 @@ import dev.grapevine.runtime.store.ConfirmationTracker;
 import dev.grapevine.runtime.support.TaskDispatcher;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +69,11 @@ public record LeaseNodeAdapter(
     @Override
     public <V> ReplicatedMap<String, V> map(String name, Codec<V> values, MapOptions<V> options) {
         return dataTypes.map(name, Codecs.utf8(), values, options);
+    }
+
+    @Override
+    public void corked(Runnable steps) {
+        Objects.requireNonNull(node.status().bound()).links().corked(steps);
     }
 
     @Override
