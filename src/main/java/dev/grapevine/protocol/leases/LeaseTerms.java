@@ -34,7 +34,7 @@ public record LeaseTerms(Quorum rule, long leaseTime) {
 
     /** How long cancelled work keeps its lease. */
     public long gracePeriod() {
-        return Math.min(leaseTime / 2, MILLISECONDS.toNanos(5_000));
+        return Math.min(leaseTime / 2, 5_000_000_000L);
     }
 
     /** Uses both clocks, since the monotonic one may stand still while a virtual machine is suspended. */
