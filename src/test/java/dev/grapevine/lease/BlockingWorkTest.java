@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 
@@ -105,6 +106,31 @@ class BlockingWorkTest {
         cluster.node(0).leave().block(Await.PATIENCE);
 
         assertThat(at(1).run("a", Await.PATIENCE, lease -> Mono.just("free")).block())
+                .isEqualTo("free");
+    }
+
+    @Test
+    void failedWorkKeepsItsLockUntilItsOtherBranchHasEnded() {
+        Sinks.Empty<Void> failure = Sinks.empty();
+        CountDownLatch failed = new CountDownLatch(1);
+        Semaphore end = new Semaphore(0);
+        Mono<Object> branch = Mono.fromRunnable(() -> {
+                    failure.tryEmitError(new IllegalStateException());
+                    failed.countDown();
+                    end.acquireUninterruptibly();
+                })
+                .subscribeOn(Schedulers.boundedElastic());
+        at(0).run("a", Await.PATIENCE, lease -> Mono.when(failure.asMono(), branch))
+                .onErrorComplete()
+                .subscribe();
+        assertThat(Await.opened(failed)).isTrue();
+
+        StepVerifier.create(at(1).run("a", Duration.ofMillis(300), Mono::just))
+                .expectError(LeaseHeldException.class)
+                .verify(Await.PATIENCE);
+        end.release();
+        assertThat(at(1).run("a", Duration.ofSeconds(3), lease -> Mono.just("free"))
+                        .block())
                 .isEqualTo("free");
     }
 

@@ -43,6 +43,7 @@ final class LeasedWork {
     /** The nested calls that are over for their callers, and not yet released. */
     private final Set<LeasedWork> nested = new LinkedHashSet<>();
 
+    private final SubtaskTracker subtasks = new SubtaskTracker();
     private final Sinks.Empty<Void> returned = Sinks.empty();
     private final Sinks.Empty<Void> settled = Sinks.empty();
     private @Nullable Thread subscribing;
@@ -100,7 +101,8 @@ final class LeasedWork {
                 return;
             }
             try {
-                invocation.onErrorComplete(error -> isCancelled).subscribe(subscriber);
+                subtasks.run(
+                        () -> invocation.onErrorComplete(error -> isCancelled).subscribe(subscriber));
             } catch (VirtualMachineError | LinkageError error) {
                 // Reactor rethrows these without a signal, which would leave the lease renewed indefinitely.
                 subscriber.dispose();
@@ -158,7 +160,7 @@ final class LeasedWork {
             subscriber = takeRunning();
         }
         if (subscriber != null) {
-            settleLater();
+            settleAfter(Mono.never());
             subscriber.dispose(); // first, so that the work cannot retry after the interrupt
             interrupt();
         }
@@ -179,8 +181,8 @@ final class LeasedWork {
     }
 
     /** A node that cannot wait any longer leaves a claim that lasts for the grace period. */
-    private void settleLater() {
-        runtime.aborted().or(gracePeriod()).subscribe(null, null, settled::tryEmitEmpty);
+    private void settleAfter(Mono<Void> end) {
+        end.or(runtime.aborted()).or(gracePeriod()).subscribe(null, null, settled::tryEmitEmpty);
     }
 
     /** After {@link #end}, completes when the work does not block its subscribing thread. */
@@ -200,6 +202,7 @@ final class LeasedWork {
     }
 
     void released() {
+        subtasks.close();
         if (enclosing != null) {
             enclosing.setNested(this, false);
         }
@@ -256,11 +259,11 @@ final class LeasedWork {
             terminate(settled::tryEmitEmpty, sink::complete);
         }
 
-        /** A timeout within the work has cancelled a part of it. */
+        /** A timeout within the work has cancelled a part of it, and another error may have. */
         @Override
         protected void hookOnError(Throwable error) {
 
-            terminate(isTimeout(error) ? LeasedWork.this::settleLater : settled::tryEmitEmpty, () -> sink.error(error));
+            terminate(() -> settleAfter(isTimeout(error) ? Mono.never() : subtasks.close()), () -> sink.error(error));
         }
 
         private void terminate(Runnable settle, Runnable signal) {
