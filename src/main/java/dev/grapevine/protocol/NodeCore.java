@@ -825,7 +825,7 @@ public final class NodeCore {
 
         @Override
         public void announce() {
-            writeCensus(stores.leave(), latest);
+            writeCensus(stores.leave(latest), latest);
             joins.show(shown);
             tailLoss.finish(relays.reachable());
             overlay.leave(out);

@@ -217,7 +217,7 @@ final class LeaseScenario {
             kill(old);
             load(upTo(random.nextBoolean() ? 100 : 10_000));
         }
-        load(Duration.ofSeconds(40));
+        load(Duration.ofSeconds(20));
     }
 
     /** The second partition follows the first without a pause, at about the time when the larger side retires the other. */
@@ -230,7 +230,7 @@ final class LeaseScenario {
             int cut = random.nextInt(1, members.size());
             cluster.partition(
                     new TreeSet<>(members.subList(0, cut)), new TreeSet<>(members.subList(cut, members.size())));
-            load(Duration.ofSeconds(20).plus(upTo(20_000)));
+            load(Duration.ofSeconds(5).plus(upTo(25_000)));
             cluster.heal();
         }
         settle();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.TestScale;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.replicated.Replicas;
+import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.storage.SyncPolicy;
 import java.time.Duration;
 import java.util.Map;
@@ -68,7 +69,8 @@ class StoredVoterTest {
         assertThat(at.catchesUp(0)).isFalse();
         assertThatThrownBy(() -> at.await(at.config(0).put("key", "value", Replicas.majority(), CensusCluster.LIMIT)))
                 .hasMessageEndingWith(
-                        "Members required: 2; confirmed: 2 (this member, node-1), not all of which count");
+                        "Members required: 2; confirmed: 2 (this member, node-1), not all of which count. "
+                                + QuorumView.ABSENT_VOTERS);
     }
 
     @Test

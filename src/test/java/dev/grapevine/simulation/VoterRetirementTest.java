@@ -49,6 +49,26 @@ class VoterRetirementTest {
     }
 
     @Test
+    void aRollingDeployGivesOneHalfOfASplitNoMajority() {
+        CensusCluster at = new CensusCluster(cluster(6));
+        Set<Integer> other = Set.of(3, 4, 5);
+        at.cluster.partition(Set.of(0, 1, 2), other);
+        for (int old = 0; old < 3; old++) {
+            at.pass(MINUTE);
+            at.cluster.grow(7 + old);
+            at.cluster.partition(Set.of(6 + old), other);
+            at.await(at.cluster.node(6 + old).ready());
+            at.stop(old);
+        }
+        assertThat(at.confirms(8)).isFalse();
+
+        at.cluster.heal();
+        at.start(0); // the seeds connect both sides
+        at.pass(MINUTE);
+        assertThat(at.confirms(8)).isTrue();
+    }
+
+    @Test
     void retiredMembersThatRestartInTheirDirectoriesFormNoSecondMajority() {
         CensusCluster at = new CensusCluster(cluster(5).storage(SyncPolicy.ALWAYS));
         at.crash(3, 4);

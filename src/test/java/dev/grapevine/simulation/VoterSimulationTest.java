@@ -97,10 +97,11 @@ class VoterSimulationTest {
             cluster.partition(new TreeSet<>(members.subList(0, cut)), new TreeSet<>(larger));
         }
 
+        /** A retirement begins 3 s after a member is declared dead. */
         private void holdPartition() {
             readAndWrite();
             cluster.runUntil(() -> cluster.node(larger.get(0)).members().size() <= larger.size(), DEADLINE);
-            Duration retirement = cluster.time().plusSeconds(20);
+
             if (hasStorage && random.nextInt(3) == 0) {
                 List<Integer> restarted = running().stream()
                         .filter(member -> !larger.contains(member))
@@ -109,10 +110,13 @@ class VoterSimulationTest {
                 restarted.forEach(cluster::crash);
                 restarted.forEach(cluster::replace);
             }
-            at.pass(upTo(10_000));
-            readAndWrite();
-            readAndWrite();
-            at.pass(retirement.minus(cluster.time()).abs().plus(upTo(random.nextBoolean() ? 1_500 : 8_000)));
+            if (random.nextBoolean()) {
+                at.pass(Duration.ofSeconds(3).plus(upTo(1_500)));
+            } else {
+                at.pass(upTo(10_000));
+                readAndWrite();
+                readAndWrite();
+            }
         }
 
         /** Returns the members that have a majority. */

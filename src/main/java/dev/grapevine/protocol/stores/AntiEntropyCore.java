@@ -479,10 +479,10 @@ public final class AntiEntropyCore {
     }
 
     /** Returns the writes to the {@link Census} with which this member announces its leave. */
-    public List<Input.Write> leave() {
+    public List<Input.Write> leave(Time now) {
         links.forEach(recovery::linked);
         recovery.leave();
-        return censusWriter.leave();
+        return censusWriter.leave(now);
     }
 
     /** Continues what waits for the writes to the {@link Census}, after they have been applied. */

@@ -337,6 +337,12 @@ public final class Census {
         return count(entry -> entry.counts() && entry.status() == Status.LOST) > 0;
     }
 
+    /** Returns how many voters there were when half became absent, or 0. A deploy of the others must not lower that. */
+    int votersBeforeLoss() {
+        int left = (int) all().stream().filter(CensusEntry::hasLeftMinority).count();
+        return left > 0 && isHalfAbsent() ? listedVoters() + left : 0;
+    }
+
     boolean isHalfAbsent() {
         return voters().intersectsEveryMajority(count(CensusEntry::counts));
     }

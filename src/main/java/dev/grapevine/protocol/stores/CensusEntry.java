@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param isVoter whether a majority may have included this run, or one that it continues
  * @param storage its directory; the history is 0 unless its next run may vote without a sync
- * @param absentSince the wall-clock time after which it has received no write; 0 unless it is lost or missing
+ * @param absentSince the wall-clock time after which it has received no write; 0 unless it is lost or missing, or left while half of the voters were absent
  * @param absentMinutes for how long other members have run without it
  * @param replacement the member that has taken its slot or has retired it; the run itself while it is returning
  * @param retirement the id of a retirement, or 0: for an absent run the one that suspends its vote, and for a running one
@@ -76,6 +76,10 @@ record CensusEntry(
     /** Returns whether it is being retired: it still counts toward the size, but must not vote. */
     boolean isSuspended() {
         return counts() && status != Status.RUNNING && retirement != 0;
+    }
+
+    boolean hasLeftMinority() {
+        return isVoter && status == Status.LEFT && absentSince != 0;
     }
 
     boolean mayVote() {

@@ -28,7 +28,7 @@ final class CensusWriter {
     private static final long MINUTE_NANOS = 60_000_000_000L;
 
     /** How long a surplus voter is absent before it is retired. Safety does not depend on it, but a return then costs a sync. */
-    private static final long RETIREMENT_NANOS = 20_000_000_000L;
+    private static final long RETIREMENT_NANOS = 3_000_000_000L;
 
     /** After a week of running time, an absent member is forgotten. */
     private static final int REMEMBERED_MINUTES = 7 * 24 * 60;
@@ -145,14 +145,15 @@ final class CensusWriter {
     }
 
     /** Returns the write that records this member's graceful leave. */
-    List<Input.Write> leave() {
+    List<Input.Write> leave(Time now) {
         CensusEntry own = census.get(self);
         if (own != null) {
             // A leave that lowers the size leaves no place to which the next run could return.
             boolean keepsPlace = census.listedVoters() <= writers.expected();
             boolean mayResume = keepsPlace && (recovery.votes() || isResuming());
             removePredecessors();
-            put(CensusEntry.running(self, own.isVoter(), storage(mayResume)).with(Status.LEFT, 0));
+            put(CensusEntry.running(self, own.isVoter(), storage(mayResume))
+                    .with(Status.LEFT, census.isHalfAbsent() ? now.wallMillis() : 0));
         }
         return take();
     }
@@ -222,7 +223,8 @@ final class CensusWriter {
 
     private boolean isObsolete(CensusEntry absent) {
         if (absent.status() == Status.LEFT) {
-            return !links.contains(absent.member()); // until it has stopped, a removal would reach its directory
+            // Until it has stopped, a removal would reach its directory.
+            return !links.contains(absent.member()) && !(absent.hasLeftMinority() && census.isHalfAbsent());
         }
         // A replacement is kept for as long as the replaced member's own side may count it.
         int minutes = absent.isVoter() ? CensusEntry.COUNTED_MINUTES : 1;

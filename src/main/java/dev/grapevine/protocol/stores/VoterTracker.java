@@ -206,6 +206,7 @@ final class VoterTracker {
         // While no more members are known than are expected, all majorities are drawn from the same ones.
         boolean isFixed = state == VoterState.FOUNDING && size <= writers.expected();
         return !(mayBeOutvoted && isReturning())
+                && (state.hasTakenSlot() || members >= census.votersBeforeLoss())
                 && census.voters().isMajority(members)
                 && members >= VoterSet.majorityOf(Math.min(size, known))
                 && (isFixed || members >= Math.min(size, known - (hasVoter ? 0 : unlinked.size())));

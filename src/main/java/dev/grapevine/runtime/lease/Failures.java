@@ -17,7 +17,8 @@ final class Failures {
         String counts = rule + " did not confirm in time (members required: " + unconfirmed.needed() + "; answered: "
                 + answers + ")";
         if (answers >= unconfirmed.needed()) {
-            return counts + ". A member may still be syncing, or have a slow disk";
+            return counts + ". A member may still be syncing, or have a slow disk"
+                    + (rule.needsExpected() ? ". " + QuorumView.ABSENT_VOTERS : "");
         }
         return rule.needsExpected()
                 ? counts + ". A majority is of at least expectedMembers (grapevine.expected-members). "

@@ -180,7 +180,8 @@ public final class ConfirmationTracker {
             counts += ", not all of which count";
         }
         if (call.replicas.needsExpected()
-                && result.needed() > call.replicas.of(members.get().size(), expected)) {
+                && (result.verdict() == Effect.Confirmed.Verdict.RECOVERING
+                        || result.needed() > call.replicas.of(members.get().size(), expected))) {
             counts += ". " + QuorumView.ABSENT_VOTERS;
         }
         return new NotConfirmedException(summary + cause + counts, confirmedBy, result.needed());

@@ -92,7 +92,7 @@ class VoterTrackerTest {
     void votersAreRetiredOneAtATimeAfterAMajorityHasAcknowledged() {
         voteBeside(4);
         lose(3, 4);
-        pass(19);
+        pass(2);
         assertThat(census.suspended()).isNull();
         pass(2);
         assertThat(census.all()).filteredOn(CensusEntry::isSuspended).containsExactly(entry(3));
