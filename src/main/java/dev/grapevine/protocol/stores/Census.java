@@ -207,7 +207,7 @@ public final class Census {
                     .filter(entry -> !entry.counts() || !isResumed(entry))
                     .forEach(entry -> absent.add(observed(entry)));
             Set<Origin> listed = entries.values().stream()
-                    .filter(entry -> entry.member().equals(self) && entry.status() == Status.LEFT
+                    .filter(entry -> (entry.member().equals(self) && entry.status() == Status.LEFT)
                             ? entry.isVoter()
                             : entry.counts() && !hasPeerLeft(entry.member()))
                     .map(CensusEntry::member)
