@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.IntConsumer;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -74,6 +75,7 @@ class NodeLoopTest {
                     Tuning.class,
                     new Tuning(3, 0, Duration.ZERO, 0, PACE, PACE, TopicPace.of(PACE.interval(), PACE.interval()))),
             Map.entry(Frame.class, new Publications(SELF.origin(), "name", 1, List.of(Bytes.utf8("bytes")))),
+            Map.entry(IntConsumer.class, (IntConsumer) count -> {}),
             Map.entry(IntUnaryOperator.class, IntUnaryOperator.identity()),
             Map.entry(Input.Update.Decision.class, (Input.Update.Decision) entries -> List.of()));
 
