@@ -58,7 +58,8 @@ class ClusterTopicMetersTest {
                 .messages()
                 .concatMap(message -> Mono.never())
                 .subscribe();
-        publish(10);
+        publish(1); // alone, because a batch can overflow the buffer before the subscriber has taken a message
+        publish(9);
 
         assertThat(count("orders.eu", "delivered")).isEqualTo(10);
         assertThat(count("orders.eu", "missed")).isZero();
