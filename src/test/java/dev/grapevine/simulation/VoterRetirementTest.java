@@ -12,6 +12,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How majorities recover from lost voters, by themselves or through an operator. */
 @NullMarked
@@ -34,6 +37,20 @@ class VoterRetirementTest {
         }
         assertThat(at.cluster.node(0).members()).hasSize(2);
         assertThat(at.cluster.node(0).currentQuorum().isMajority()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 5})
+    void aBareMajorityCanBeRestartedOneByOneAMinuteAfterTheOthersWereKilled(int size) {
+        CensusCluster at = new CensusCluster(cluster(size).expectedMembers(size));
+        IntStream.range(size / 2 + 1, size).forEach(at.cluster::crash);
+        at.pass(MINUTE.plusSeconds(5));
+
+        for (int member = 0; member <= size / 2; member++) {
+            at.stop(member);
+            at.start(member);
+            assertThat(at.confirms(member)).as("after restart %d", member).isTrue();
+        }
     }
 
     @Test
@@ -99,6 +116,26 @@ class VoterRetirementTest {
         assertThat(at.confirms(1)).isTrue();
         assertThat(at.cluster.node(0).members()).hasSize(4);
         assertThat(at.catchesUp(0)).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, true", "3, false", "6, true", "6, false"})
+    void aRollingDeployCanSwitchOnExpectedMembers(int size, boolean surges) {
+        SimulatedClusterBuilder builder = SimulatedCluster.builder().members(size);
+        CensusCluster at = new CensusCluster(builder);
+        builder.expectedMembers(3);
+
+        for (int old = 0; old < size; old++) {
+            if (!surges) {
+                at.stop(old);
+            }
+            at.cluster.grow(size + old + 1);
+            at.await(at.cluster.node(size + old).ready());
+            assertThat(at.confirms(size + old)).as("replacement %d", old).isTrue();
+            if (surges) {
+                at.stop(old);
+            }
+        }
     }
 
     @Test

@@ -452,7 +452,6 @@ public final class AntiEntropyCore {
         inventories.tick(now, out);
         compressor.evict(now);
         expander.ask(now, out);
-
         long idle = 2 * settings.transferTimeout().toNanos();
         for (Store store : stores.all()) {
             stores.settleIfLong(store);
@@ -582,7 +581,6 @@ public final class AntiEntropyCore {
         census.memberChanged(member, status, now);
         absentees.memberChanged(member, status, now);
         writers.memberChanged(member, status);
-
         stores.all().forEach(store -> store.replica().memberChanged(member));
     }
 

@@ -125,12 +125,16 @@ final class CensusWriter {
         }
     }
 
-    /** Retiring one of the expected voters does not lower the size, so it keeps the chance to return with its vote. */
+    /**
+     * Retiring one of the expected voters does not lower the size; it only lets the others restart without it. So it gets
+     * a minute to return with its vote, and an hour if it can restart in its directory.
+     */
     private boolean isDue(CensusEntry absent, Time now) {
-        Long since = absentFrom.get(absent.member());
-        return since != null
-                && now.nanos() - since >= RETIREMENT_NANOS
-                && (absent.isOverdue() || census.listedVoters() > writers.expected());
+        long absentFor = now.nanos() - absentFrom.getOrDefault(absent.member(), now.nanos());
+        if (census.listedVoters() > writers.expected()) {
+            return absentFor >= RETIREMENT_NANOS;
+        }
+        return absentFor >= MINUTE_NANOS && (absent.storage().directory() == 0 || absent.isOverdue());
     }
 
     /** Differs from that of earlier and concurrent retirements, and is not 0. */
@@ -160,8 +164,7 @@ final class CensusWriter {
 
     private void keepOwnEntry() {
         if (isResuming()) {
-            // The slot stays with the previous run, so that a retirement that this member has missed still applies to
-            // it.
+            // The slot stays with the previous run, so that a retirement that this member missed still applies.
             put(CensusEntry.running(self, false, storage(true)));
             return;
         }
@@ -242,8 +245,7 @@ final class CensusWriter {
         }
         boolean isOwn = entry.member().equals(self);
         write(entry.noteKey(), isOwn ? null : entry.value());
-        // A needless write could undo a concurrent removal. After a suspension, the hash must differ from that before
-        // it.
+        // A needless write could undo a concurrent removal. But after a suspension, the hash must change.
         if (isOwn && !(entry.equals(census.own()) && census.is(self, CensusEntry::mayVote))) {
             write(entry.key(), entry.value());
         }

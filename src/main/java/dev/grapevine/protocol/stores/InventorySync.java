@@ -129,7 +129,6 @@ final class InventorySync {
         scan.retries = 0;
         // The digests sent at link-up have already started most fetches.
         scan.retryAt = now.nanos() + (scan.missing.isEmpty() ? 0 : RETRY_NANOS);
-
         asked = from.equals(asked) ? null : asked;
         advance(from, scan, now, out);
         askNext(now, out);

@@ -148,7 +148,9 @@ final class VoterTracker {
 
     private void apply(Event event) {
         state = state.after(event);
-
+        if (!census.isInUse()) {
+            state = state.after(event); // there is no slot to announce, so one sync serves as both
+        }
         basis = votersOrPresent();
         informed.clear();
         if (state.hasTakenSlot()) {

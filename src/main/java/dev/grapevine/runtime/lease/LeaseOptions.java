@@ -6,7 +6,7 @@ import dev.grapevine.protocol.leases.LeaseTerms.Quorum;
 import dev.grapevine.replicated.Replicas;
 import java.time.Duration;
 
-/** The rule and the timing of a lease.  */
+/** The rule and the timing of a lease. */
 record LeaseOptions(Replicas rule, Duration leaseTime) {
 
     static final Duration DEFAULT_LEASE_TIME = Duration.ofSeconds(10);

@@ -262,7 +262,6 @@ final class LeasedWork {
         /** A timeout within the work has cancelled a part of it, and another error may have. */
         @Override
         protected void hookOnError(Throwable error) {
-
             terminate(() -> settleAfter(isTimeout(error) ? Mono.never() : subtasks.close()), () -> sink.error(error));
         }
 

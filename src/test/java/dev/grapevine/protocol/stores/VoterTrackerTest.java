@@ -79,6 +79,16 @@ class VoterTrackerTest {
     }
 
     @Test
+    void withoutACensusAMemberSyncsOnlyOnce() {
+        change(1, MemberStatus.ALIVE);
+        tracker.ready();
+        sync(1);
+
+        assertThat(tracker.state()).isEqualTo(VoterState.VOTING);
+        assertThat(tracker.worthRescanning()).isEmpty();
+    }
+
+    @Test
     void aJoinerIsNotHeldUpByOthersThatTakeSlotsWithIt() {
         startBeside(3);
         sync(1, 2);
@@ -129,8 +139,19 @@ class VoterTrackerTest {
     }
 
     @Test
-    void anExpectedVoterKeepsItsSlotForAnHour() {
+    void anExpectedVoterIsRetiredAfterAMinute() {
         voteBeside(2);
+        lose(2);
+        pass(60);
+        assertThat(census.suspended()).isNull();
+        pass(1);
+        assertThat(census.suspended()).isEqualTo(entry(2));
+    }
+
+    @Test
+    void anExpectedVoterWithStorageKeepsItsSlotForAnHour() {
+        voteBeside(2);
+        put(CensusEntry.running(member(2), true, new DirectoryId(7, 1)));
         lose(2);
         pass(3_500);
         assertThat(census.suspended()).isNull();
