@@ -961,6 +961,11 @@
               <include>dev.grapevine.transport.rsocket.RSocketTransport</include>
               <include>dev.grapevine.wire.Hello</include>
             </includes>
+            <excludes>
+              <!-- Annotation elements with a default are compatible (JLS 13.5.7), but japicmp reports them as abstract. -->
+              <exclude>dev.grapevine.spring.handler.GrapevineScheduled#maxRepeats()</exclude>
+              <exclude>dev.grapevine.spring.handler.GrapevineScheduled#maxLateness()</exclude>
+            </excludes>
             <includeExclusively>true</includeExclusively>
             <onlyModified>true</onlyModified>
             <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
