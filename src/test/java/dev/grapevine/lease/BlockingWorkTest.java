@@ -23,6 +23,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
+import reactor.util.function.Tuple2;
 
 /** Leases over sockets and on real threads. */
 @Tag("real-time")
@@ -109,8 +110,10 @@ class BlockingWorkTest {
                 .isEqualTo("free");
     }
 
-    @Test
-    void failedWorkKeepsItsLockUntilItsOtherBranchHasEnded() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void failedWorkKeepsItsLockUntilItsOtherBranchHasEnded(boolean readsFirst) {
+        Mono<?> read = readsFirst ? at(0).once("read", Duration.ofHours(1)) : Mono.empty();
         Sinks.Empty<Void> failure = Sinks.empty();
         CountDownLatch failed = new CountDownLatch(1);
         Semaphore end = new Semaphore(0);
@@ -120,7 +123,7 @@ class BlockingWorkTest {
                     end.acquireUninterruptibly();
                 })
                 .subscribeOn(Schedulers.boundedElastic());
-        at(0).run("a", Await.PATIENCE, lease -> Mono.when(failure.asMono(), branch))
+        at(0).run("a", Await.PATIENCE, lease -> read.then(Mono.when(failure.asMono(), branch)))
                 .onErrorComplete()
                 .subscribe();
         assertThat(Await.opened(failed)).isTrue();
@@ -160,11 +163,33 @@ class BlockingWorkTest {
         Mono<Lease> same = at(0).run("a", Duration.ofHours(1), Mono::just);
         Mono<Lease> other = at(0).run("b", Await.PATIENCE, lease -> Mono.fromCallable(same::block));
 
-        for (Mono<Lease> inner : List.of(same, other)) {
-            StepVerifier.create(at(0).tryRun("a", lease -> Mono.fromCallable(inner::block)))
-                    .expectErrorSatisfies(error -> assertThat(error).hasMessageContaining("not reentrant"))
-                    .verify(Await.PATIENCE);
+        for (Mono<Lease> inner : List.of(same, other, same.subscribeOn(Schedulers.boundedElastic()))) {
+            Mono<Lease> work = Mono.fromCallable(inner::block);
+            for (Mono<Lease> placed : List.of(work, work.subscribeOn(Schedulers.boundedElastic()))) {
+                StepVerifier.create(at(0).run("a", Await.PATIENCE, lease -> placed))
+                        .expectErrorSatisfies(error -> assertThat(error).hasMessageContaining("not reentrant"))
+                        .verify(Await.PATIENCE);
+            }
         }
+    }
+
+    @Test
+    void aDetachedTaskThatBlocksOnTheSameLockWaitsItsTurn() {
+        Sinks.Empty<Void> queued = Sinks.empty();
+        Mono<String> same = at(0).run("a", Await.PATIENCE, lease -> Mono.just("later"));
+        Mono<String> task = Mono.fromCallable(() -> Mono.zip(same, Mono.fromCallable(queued::tryEmitEmpty))
+                        .map(Tuple2::getT1)
+                        .block())
+                .subscribeOn(Schedulers.boundedElastic());
+
+        Mono<String> result = at(0).run(
+                        "a",
+                        Await.PATIENCE,
+                        lease -> Mono.deferContextual(context -> queued.asMono()
+                                .thenReturn(task.contextWrite(context).toFuture())))
+                .flatMap(Mono::fromFuture);
+
+        StepVerifier.create(result).expectNext("later").expectComplete().verify(Await.PATIENCE);
     }
 
     @Test

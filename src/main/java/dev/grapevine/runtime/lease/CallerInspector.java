@@ -2,6 +2,7 @@ package dev.grapevine.runtime.lease;
 
 import java.util.Set;
 import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
 import reactor.core.Scannable;
 import reactor.core.publisher.Flux;
@@ -24,15 +25,32 @@ final class CallerInspector {
                         && frame.getMethodName().startsWith("block")));
     }
 
+    /** Returns whether the operators end in {@code block()} or one of its variants, on any thread. */
+    static boolean endsInBlock(CoreSubscriber<?> caller) {
+        return last(caller).getClass().getName().startsWith("reactor.core.publisher.Blocking");
+    }
+
     /** Returns whether the operators end in a {@code subscribe()} or {@code toFuture()} of their own. */
     static boolean isDetached(CoreSubscriber<?> caller) {
-        Object subscriber = caller;
-        for (int depth = 0; subscriber != null && depth < MAX_OPERATORS; depth++) {
-            if (subscriber instanceof Future || DETACHED_SUBSCRIBERS.contains(subscriber.getClass())) {
-                return true;
-            }
-            subscriber = Scannable.from(subscriber).scanUnsafe(Scannable.Attr.ACTUAL);
+        CoreSubscriber<?> last = last(caller);
+        return last instanceof Future || DETACHED_SUBSCRIBERS.contains(last.getClass());
+    }
+
+    /** Returns the subscriber of an operator, or null for any other object. */
+    static @Nullable CoreSubscriber<?> downstream(Object operator) {
+        return operator instanceof Scannable scannable
+                        && scannable.scanUnsafe(Scannable.Attr.ACTUAL) instanceof CoreSubscriber<?> subscriber
+                ? subscriber
+                : null;
+    }
+
+    private static CoreSubscriber<?> last(CoreSubscriber<?> caller) {
+        CoreSubscriber<?> last = caller;
+        CoreSubscriber<?> next = downstream(last);
+        for (int depth = 0; next != null && depth < MAX_OPERATORS; depth++) {
+            last = next;
+            next = downstream(last);
         }
-        return false;
+        return last;
     }
 }

@@ -32,9 +32,6 @@ final class LeasedWork {
 
     private static final int MAX_CAUSES = 16;
 
-    /** The work that this thread is subscribing to, since {@code block()} passes on no context. */
-    private static final ThreadLocal<@Nullable LeasedWork> CURRENT = new ThreadLocal<>();
-
     private final LeaseRuntime runtime;
     private final LeaseRequest lease;
     private final @Nullable LeasedWork enclosing;
@@ -54,11 +51,19 @@ final class LeasedWork {
     LeasedWork(LeaseRuntime runtime, LeaseRequest lease, CoreSubscriber<?> caller) {
         this.runtime = runtime;
         this.lease = lease;
-        LeasedWork current = CURRENT.get();
-        this.enclosing = caller.currentContext()
-                .<LeasedWork>getOrEmpty(LeasedWork.class)
-                .orElseGet(() -> current != null && CallerInspector.isBlocking() ? current : null);
-        this.isAwaitedByEnclosing = enclosing != null && !CallerInspector.isDetached(caller);
+        CoreSubscriber<?> waiter = waiter(caller);
+        this.enclosing = waiter.currentContext().getOrDefault(LeasedWork.class, null);
+        this.isAwaitedByEnclosing = enclosing != null && !CallerInspector.isDetached(waiter);
+    }
+
+    /** Returns the caller, or the subscriber within other work that blocks on it. */
+    private static CoreSubscriber<?> waiter(CoreSubscriber<?> caller) {
+        CoreSubscriber<?> blocked = SubtaskTracker.waiter();
+        return blocked != null
+                        && !caller.currentContext().hasKey(LeasedWork.class)
+                        && (CallerInspector.endsInBlock(caller) || CallerInspector.isBlocking())
+                ? blocked
+                : caller;
     }
 
     private Mono<Void> gracePeriod() {
@@ -102,6 +107,7 @@ final class LeasedWork {
             }
             try {
                 subtasks.run(
+                        subscriber,
                         () -> invocation.onErrorComplete(error -> isCancelled).subscribe(subscriber));
             } catch (VirtualMachineError | LinkageError error) {
                 // Reactor rethrows these without a signal, which would leave the lease renewed indefinitely.
@@ -120,13 +126,11 @@ final class LeasedWork {
         if (hasStarted) {
             running = subscriber;
             subscribing = Thread.currentThread();
-            CURRENT.set(this);
         }
         return hasStarted;
     }
 
     private synchronized void exit() {
-        CURRENT.remove();
         subscribing = null;
         if (isCancelled) {
             Thread.interrupted();
@@ -236,7 +240,9 @@ final class LeasedWork {
 
         WorkSubscriber(FluxSink<T> sink) {
             this.sink = sink;
-            this.context = Context.of(sink.contextView()).put(LeasedWork.class, LeasedWork.this);
+            this.context = Context.of(sink.contextView())
+                    .put(LeasedWork.class, LeasedWork.this)
+                    .put(SubtaskTracker.class, subtasks);
         }
 
         @Override

@@ -1,22 +1,29 @@
 package dev.grapevine.runtime.lease;
 
 import org.jspecify.annotations.Nullable;
+import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * Counts the running tasks that some work has put on Reactor's schedulers, directly or through other such tasks. When one
- * branch of a {@code zip} fails, nothing else shows that another still runs.
+ * Follows some work onto Reactor's schedulers, and counts its running tasks. When one branch of a {@code zip} fails,
+ * nothing else shows that another still runs.
+ *
+ * <p>An operator's task belongs to the tracker in its subscriber's context. Other tasks, and those that an earlier hook
+ * has wrapped, belong to the tracker of the thread that schedules them.
  */
 final class SubtaskTracker {
 
-    private static final ThreadLocal<@Nullable SubtaskTracker> CURRENT = new ThreadLocal<>();
+    /** What a thread is running, and the subscriber within the work that waits for it, if that is known. */
+    private record Scope(SubtaskTracker tracker, @Nullable CoreSubscriber<?> waiter) {}
+
+    private static final ThreadLocal<@Nullable Scope> CURRENT = new ThreadLocal<>();
 
     static {
         Schedulers.onScheduleHook(SubtaskTracker.class.getName(), task -> {
-            SubtaskTracker tracker = CURRENT.get();
-            return tracker == null || tracker.isClosed ? task : () -> tracker.runScheduled(task);
+            Scope scope = scopeOf(CallerInspector.downstream(task));
+            return scope == null || scope.tracker.isClosed ? task : () -> runScheduled(scope, task);
         });
     }
 
@@ -24,18 +31,36 @@ final class SubtaskTracker {
     private int running;
     private volatile boolean isClosed;
 
+    private static @Nullable Scope scopeOf(@Nullable CoreSubscriber<?> subscriber) {
+        SubtaskTracker owner =
+                subscriber == null ? null : subscriber.currentContext().getOrDefault(SubtaskTracker.class, null);
+        if (owner != null) {
+            return new Scope(owner, subscriber);
+        }
+        Scope parent = CURRENT.get();
+        return parent == null || (subscriber != null && CallerInspector.endsInBlock(subscriber))
+                ? parent
+                : new Scope(parent.tracker, null);
+    }
+
     /** The node's own threads also serve other callers, whose tasks are not part of this work. */
-    private void runScheduled(Runnable task) {
+    private static void runScheduled(Scope scope, Runnable task) {
         if (Thread.currentThread().getName().startsWith("grapevine")) {
             task.run();
         } else {
-            run(task);
+            scope.tracker.run(scope.waiter, task);
         }
     }
 
-    void run(Runnable task) {
-        SubtaskTracker outer = CURRENT.get();
-        CURRENT.set(this);
+    /** Returns the subscriber within some work that waits for this thread, since {@code block()} passes on no context. */
+    static @Nullable CoreSubscriber<?> waiter() {
+        Scope scope = CURRENT.get();
+        return scope == null ? null : scope.waiter;
+    }
+
+    void run(@Nullable CoreSubscriber<?> waiter, Runnable task) {
+        Scope outer = CURRENT.get();
+        CURRENT.set(new Scope(this, waiter));
         add(1);
         try {
             task.run();
