@@ -196,12 +196,18 @@ final class CensusWriter {
         return nextRunMayVote ? storage : new DirectoryId(storage.directory(), 0);
     }
 
-    /** If several members take the same slot concurrently, the size rises until the other absent voters are retired. */
+    /** Members that start together choose by rank. If they took the same slot, each crash loop would raise the size. */
     private void replaceAbsentVoter() {
-        census.absent().stream()
+        List<CensusEntry> voters = census.absent().stream()
                 .filter(CensusEntry::holdsVote)
-                .min(Comparator.comparingInt(CensusEntry::absentMinutes))
-                .ifPresent(entry -> put(entry.replacedBy(self)));
+                .sorted(Comparator.comparingInt(CensusEntry::absentMinutes))
+                .toList();
+        long rank = writers.members().stream()
+                .filter(member -> member.compareTo(self) < 0 && !census.hasSlot(member))
+                .count();
+        if (!voters.isEmpty()) {
+            put(voters.get((int) (rank % voters.size())).replacedBy(self));
+        }
     }
 
     private boolean isOldest() {
