@@ -1,11 +1,13 @@
 package dev.grapevine.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.storage.SyncPolicy;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -15,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Mono;
 
 /** How majorities recover from lost voters, by themselves or through an operator. */
 @NullMarked
@@ -51,6 +54,36 @@ class VoterRetirementTest {
             at.start(member);
             assertThat(at.confirms(member)).as("after restart %d", member).isTrue();
         }
+    }
+
+    @Test
+    void twoMembersInACrashLoopDoNotOutvoteThreeHealthyOnes() {
+        Seeds.run("VoterRetirementTest", 30, seed -> {
+            CensusCluster at = new CensusCluster(cluster(5).seed(seed));
+            for (int round = 0; round < 10; round++) {
+                List.of(3, 4).forEach(at.cluster::crash);
+                at.pass(Duration.ofSeconds(1));
+                List.of(3, 4).forEach(at.cluster::replace);
+                at.pass(Duration.ofSeconds(2));
+            }
+            at.crash(3, 4);
+
+            assertThat(at.confirms(0)).isTrue();
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 2, Start more", "6, 3, retireAbsentMembers()"})
+    void aLockWithoutAMajorityNamesOnlyTheRemedyThatHelps(int size, int killed, String remedy) {
+        CensusCluster at = new CensusCluster(cluster(size));
+        at.crash(IntStream.range(size - killed, size).toArray());
+
+        Throwable error = catchThrowable(
+                () -> at.await(at.cluster.node(0).leases(Replicas.majority()).tryRun("a", Mono::just)));
+
+        assertThat(List.of("Start more", "retireAbsentMembers()", "slow disk"))
+                .filteredOn(error.getMessage()::contains)
+                .containsExactly(remedy);
     }
 
     @Test

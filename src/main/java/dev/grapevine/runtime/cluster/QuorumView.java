@@ -12,10 +12,11 @@ import reactor.core.scheduler.Scheduler;
 /** Tracks whether a majority of the cluster is present. Updated on the event loop; read from any thread. */
 public final class QuorumView {
 
-    /** The advice in errors about a missing majority. */
-    public static final String ABSENT_VOTERS =
-            "If half or more of the members were killed together, they count until they are"
-                    + " replaced or declared gone: make sure that they have stopped, then call retireAbsentMembers() or use the actuator endpoint grapevinevoters";
+    /** The advice when absent members keep the others from a majority. */
+    public static final String ABSENT_VOTERS = "Absent members count until a majority retires them, and members that"
+            + " started without them may not vote yet. If they will not return, as when half or more were killed together,"
+            + " make sure that they have stopped, then call retireAbsentMembers() or use the actuator endpoint"
+            + " grapevinevoters";
 
     private final int expected;
     private final LongSupplier wallMillis;
@@ -75,6 +76,20 @@ public final class QuorumView {
     /** Returns whether the present members would be a majority if the absent voters were retired. */
     public boolean isOutvoted(int members) {
         return expected > 0 && members >= VoterSet.majorityOf(expected) && !isMajority(members, members);
+    }
+
+    /** Returns the likely reason why no majority has confirmed a call, and its remedy. */
+    public String explainNoMajority(int members) {
+        if (members < VoterSet.majorityOf(expected)) {
+            return "Too few members are present (" + members + ") for a majority of expectedMembers"
+                    + " (grapevine.expected-members: " + expected + "). Start more, or restore the network";
+        }
+        return absence().voters() > 0 ? ABSENT_VOTERS : "A member may be paused, still syncing, or have a slow disk";
+    }
+
+    /** Returns the expected size of the cluster, or 0 if it is not configured. */
+    public int expected() {
+        return expected;
     }
 
     /** Returns the current quorum; fails if the expected size is not configured. */

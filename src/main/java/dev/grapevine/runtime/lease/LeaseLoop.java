@@ -296,7 +296,7 @@ final class LeaseLoop {
             case UNCONFIRMED ->
                 failure == null
                         ? request.options.rule() + " did not confirm in time"
-                        : Failures.describe(failure, request.options.rule());
+                        : Failures.describe(failure, request.options.rule(), node);
             case UNDECIDED ->
                 "an attempt to acquire or release it has not ended in time. Its member may be slow or have crashed";
             case SUPERSEDED -> "another member has acquired it with a higher token";

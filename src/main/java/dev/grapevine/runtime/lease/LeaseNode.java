@@ -43,6 +43,9 @@ public interface LeaseNode {
 
     int expectedMembers();
 
+    /** Returns the likely reason why no majority has confirmed a call, and its remedy. */
+    String explainNoMajority();
+
     /** Completes when the node is ready, and fails if it stops first. */
     Mono<Void> ready();
 

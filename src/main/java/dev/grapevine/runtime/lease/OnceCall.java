@@ -53,7 +53,9 @@ final class OnceCall {
                 .filter(isFirst -> !isFirst || isGiven.tryEmitValue(true).isSuccess())
                 .doOnError(error -> isGiven.tryEmitValue(false))
                 .doOnCancel(() -> isGiven.tryEmitValue(false))
-                .onErrorMap(this::leavesUnknown, error -> unavailable(Failures.describe(error, rule), error));
+                .onErrorMap(
+                        this::leavesUnknown,
+                        error -> unavailable(Failures.describe(error, rule, leases.node()), error));
     }
 
     /** Completes empty to be repeated. */
@@ -80,7 +82,8 @@ final class OnceCall {
                 .onErrorMap(
                         this::leavesUnknown,
                         error -> new LeaseUnavailableException(
-                                "Cannot tell whether the " + id + " was reset: " + Failures.describe(error, rule),
+                                "Cannot tell whether the " + id + " was reset: "
+                                        + Failures.describe(error, rule, leases.node()),
                                 error));
     }
 

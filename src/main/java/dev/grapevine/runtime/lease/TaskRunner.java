@@ -156,7 +156,7 @@ final class TaskRunner {
                         error instanceof LeaseException
                                 ? error
                                 : new LeaseUnavailableException(
-                                        "Cannot run the " + id + ": " + Failures.describe(error, rule), error)))
+                                        "Cannot run the " + id + ": " + Failures.describe(error, rule, node), error)))
                 .onErrorComplete();
     }
 
@@ -318,7 +318,11 @@ final class TaskRunner {
             log.warn("{}: {}. Its run is cancelled", node.logName(), error.getMessage());
         } else if (!(error instanceof LeaseHeldException) && !isFailing && !runtime.hasResigned()) {
             isFailing = true;
-            log.warn("{}: cannot run the {}, and keeps trying: {}", node.logName(), id, Failures.describe(error, rule));
+            log.warn(
+                    "{}: cannot run the {}, and keeps trying: {}",
+                    node.logName(),
+                    id,
+                    Failures.describe(error, rule, node));
         }
     }
 

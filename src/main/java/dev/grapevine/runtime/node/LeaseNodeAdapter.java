@@ -113,6 +113,11 @@ public record LeaseNodeAdapter(
     }
 
     @Override
+    public String explainNoMajority() {
+        return node.views().quorum().explainNoMajority(members().size());
+    }
+
+    @Override
     public Time now() {
         return node.config().environment().now();
     }

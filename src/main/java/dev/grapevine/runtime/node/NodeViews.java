@@ -66,7 +66,7 @@ public final class NodeViews {
 
     NodeViews(CommandQueue commands, int expectedMembers, LongSupplier wallMillis) {
         this.quorum = new QuorumView(expectedMembers, wallMillis);
-        this.confirmations = new ConfirmationTracker(commands, members::members, expectedMembers);
+        this.confirmations = new ConfirmationTracker(commands, members::members, quorum);
     }
 
     public MembershipView members() {

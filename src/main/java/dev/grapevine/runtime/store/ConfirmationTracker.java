@@ -34,7 +34,7 @@ public final class ConfirmationTracker {
 
     private final CommandQueue commands;
     private final Supplier<List<Member>> members;
-    private final int expected;
+    private final QuorumView quorum;
     /** Concurrent, because cancellation can come from any thread. */
     private final Map<Long, Call> calls = new ConcurrentHashMap<>();
 
@@ -46,12 +46,12 @@ public final class ConfirmationTracker {
      *
      * @param commands the queue of inputs to the core
      * @param members supplies the current members
-     * @param expected the expected cluster size, or 0 if it is not configured
+     * @param quorum knows the expected cluster size and the absent members
      */
-    public ConfirmationTracker(CommandQueue commands, Supplier<List<Member>> members, int expected) {
+    public ConfirmationTracker(CommandQueue commands, Supplier<List<Member>> members, QuorumView quorum) {
         this.commands = commands;
         this.members = members;
-        this.expected = expected;
+        this.quorum = quorum;
     }
 
     /**
@@ -105,7 +105,7 @@ public final class ConfirmationTracker {
         if (timeout.isNegative() || timeout.isZero()) {
             throw new IllegalArgumentException("The timeout must be positive, but was " + timeout);
         }
-        if (replicas.needsExpected() && expected == 0) {
+        if (replicas.needsExpected() && quorum.expected() == 0) {
             throw new IllegalStateException(
                     "Cannot compute " + replicas + ": expectedMembers (grapevine.expected-members) is not set");
         }
@@ -120,7 +120,7 @@ public final class ConfirmationTracker {
             Input.Confirm request = new Input.Confirm(
                     id,
                     store,
-                    present -> replicas.of(present, expected),
+                    present -> replicas.of(present, quorum.expected()),
                     replicas.isOfAll(),
                     replicas.needsExpected(),
                     condition,
@@ -179,12 +179,14 @@ public final class ConfirmationTracker {
         if (result.verdict() == Effect.Confirmed.Verdict.RECOVERING && confirmedBy.size() + 1 >= result.needed()) {
             counts += ", not all of which count";
         }
-        if (call.replicas.needsExpected()
-                && (result.verdict() == Effect.Confirmed.Verdict.RECOVERING
-                        || result.needed() > call.replicas.of(members.get().size(), expected))) {
-            counts += ". " + QuorumView.ABSENT_VOTERS;
+        if (call.replicas.needsExpected() && quorum.absence().voters() > 0 && !isLocalFailure(result.verdict())) {
+            counts += ". " + quorum.explainNoMajority(members.get().size());
         }
         return new NotConfirmedException(summary + cause + counts, confirmedBy, result.needed());
+    }
+
+    private static boolean isLocalFailure(Effect.Confirmed.Verdict verdict) {
+        return verdict == Effect.Confirmed.Verdict.NOT_STORED || verdict == Effect.Confirmed.Verdict.UNORDERED;
     }
 
     /** Fails all pending and future calls because the node is stopping. */

@@ -61,7 +61,7 @@ final class TypeReplica implements WriteIngress {
                 view,
                 this,
                 StateBudget.unlimited(),
-                new ConfirmationTracker(new CommandQueue(), List::of, 0),
+                new ConfirmationTracker(new CommandQueue(), List::of, new QuorumView(0, () -> 0)),
                 new QuorumView(0, () -> 0),
                 () -> true,
                 Mono.just(true),

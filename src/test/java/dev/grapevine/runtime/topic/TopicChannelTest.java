@@ -307,7 +307,7 @@ class TopicChannelTest {
                 new StoreView(),
                 unasked(),
                 StateBudget.unlimited(),
-                new ConfirmationTracker(new CommandQueue(), List::of, 0),
+                new ConfirmationTracker(new CommandQueue(), List::of, new QuorumView(0, () -> 0)),
                 new QuorumView(0, () -> 0),
                 () -> true,
                 Mono.just(true),
