@@ -138,6 +138,45 @@ class BlockingWorkTest {
     }
 
     @Test
+    void workThatCompletesKeepsItsLockUntilTheBranchThatItCancelledHasEnded() {
+        CountDownLatch started = new CountDownLatch(1);
+        Semaphore end = new Semaphore(0);
+        Mono<Object> branch = Mono.fromRunnable(() -> {
+                    started.countDown();
+                    end.acquireUninterruptibly();
+                })
+                .subscribeOn(Schedulers.boundedElastic());
+        Mono<Object> noRow = Mono.fromRunnable(() -> Await.opened(started));
+
+        StepVerifier.create(at(0).run("a", Await.PATIENCE, lease -> Mono.zip(branch, noRow)))
+                .expectComplete()
+                .verify(Await.PATIENCE);
+
+        StepVerifier.create(at(1).run("a", Duration.ofMillis(300), Mono::just))
+                .expectError(LeaseHeldException.class)
+                .verify(Await.PATIENCE);
+        end.release();
+        assertThat(at(1).run("a", Duration.ofSeconds(3), lease -> Mono.just("free"))
+                        .block())
+                .isEqualTo("free");
+    }
+
+    @Test
+    void workThatCompletesOnAnotherSchedulerIsReleasedBeforeItsCallCompletes() {
+        Mono<Integer> one = Mono.fromCallable(() -> 1).subscribeOn(Schedulers.boundedElastic());
+        Mono<Integer> first =
+                Flux.range(0, 10).hide().subscribeOn(Schedulers.boundedElastic()).next();
+
+        StepVerifier.create(Flux.just(one, Mono.zip(one, one), first)
+                        .repeat(50)
+                        .concatMap(work -> at(0).tryRun("a", lease -> work))
+                        .distinct())
+                .expectNext(true)
+                .expectComplete()
+                .verify(Await.PATIENCE);
+    }
+
+    @Test
     void workOnAnotherSchedulerKeepsItsLockAfterItsCallerCancels() {
         CountDownLatch started = new CountDownLatch(1);
         Semaphore statement = new Semaphore(0);

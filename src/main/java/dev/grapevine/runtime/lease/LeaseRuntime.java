@@ -61,6 +61,7 @@ public final class LeaseRuntime {
     public synchronized Leases leases(Replicas rule) {
         LeaseOptions options = new LeaseOptions(rule, LeaseOptions.DEFAULT_LEASE_TIME);
         if (sweepRule == null) {
+            SubtaskTracker.install();
             sweepRule = options.terms().rule();
             node.ready().onErrorComplete().subscribe(null, null, this::loop);
         }

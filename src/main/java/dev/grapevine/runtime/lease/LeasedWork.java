@@ -262,7 +262,7 @@ final class LeasedWork {
 
         @Override
         protected void hookOnComplete() {
-            terminate(settled::tryEmitEmpty, sink::complete);
+            terminate(() -> settleAfter(subtasks.closeAfterSuccess()), sink::complete);
         }
 
         /** A timeout within the work has cancelled a part of it, and another error may have. */

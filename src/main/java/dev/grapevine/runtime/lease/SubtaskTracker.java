@@ -1,35 +1,61 @@
 package dev.grapevine.runtime.lease;
 
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
+import reactor.core.Scannable;
+import reactor.core.publisher.Hooks;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * Follows some work onto Reactor's schedulers, and counts its running tasks. When one branch of a {@code zip} fails,
- * nothing else shows that another still runs.
+ * Follows some work onto Reactor's schedulers. When a {@code zip} or a {@code timeout} cancels a branch, nothing else shows
+ * that it still runs.
  *
  * <p>An operator's task belongs to the tracker in its subscriber's context. Other tasks, and those that an earlier hook
  * has wrapped, belong to the tracker of the thread that schedules them.
  */
 final class SubtaskTracker {
 
-    /** What a thread is running, and the subscriber within the work that waits for it, if that is known. */
+    /** The owner of a task, and the subscriber within the work that waits for it, if that is known. */
     private record Scope(SubtaskTracker tracker, @Nullable CoreSubscriber<?> waiter) {}
+
+    private record Subtask(Scope scope, Runnable task, Thread thread) {
+
+        /** The current thread is excluded, because it may be completing the work through an operator like {@code next}. */
+        boolean isAbandoned() {
+            return scope.waiter != null
+                    && !thread.equals(Thread.currentThread())
+                    && Scannable.from(task).scanOrDefault(Scannable.Attr.CANCELLED, false);
+        }
+    }
 
     private static final ThreadLocal<@Nullable Scope> CURRENT = new ThreadLocal<>();
 
-    static {
+    private static boolean isInstalled;
+
+    private final Sinks.Empty<Void> idle = Sinks.empty();
+    private final List<Subtask> running = new ArrayList<>();
+    private volatile boolean isClosed;
+
+    /** Adds the hook to all of Reactor's schedulers, once. */
+    static synchronized void install() {
+        if (isInstalled) {
+            return;
+        }
+        isInstalled = true;
         Schedulers.onScheduleHook(SubtaskTracker.class.getName(), task -> {
             Scope scope = scopeOf(CallerInspector.downstream(task));
             return scope == null || scope.tracker.isClosed ? task : () -> runScheduled(scope, task);
         });
+        if (Hooks.isAutomaticContextPropagationEnabled()) {
+            // Moves its hook behind this one, because its wrapper hides the operator.
+            Hooks.disableAutomaticContextPropagation();
+            Hooks.enableAutomaticContextPropagation();
+        }
     }
-
-    private final Sinks.Empty<Void> idle = Sinks.empty();
-    private int running;
-    private volatile boolean isClosed;
 
     private static @Nullable Scope scopeOf(@Nullable CoreSubscriber<?> subscriber) {
         SubtaskTracker owner =
@@ -60,28 +86,37 @@ final class SubtaskTracker {
 
     void run(@Nullable CoreSubscriber<?> waiter, Runnable task) {
         Scope outer = CURRENT.get();
-        CURRENT.set(new Scope(this, waiter));
-        add(1);
+        Subtask subtask = new Subtask(new Scope(this, waiter), task, Thread.currentThread());
+        CURRENT.set(subtask.scope);
+        update(() -> running.add(subtask));
         try {
             task.run();
         } finally {
             CURRENT.set(outer);
-            add(-1);
+            update(() -> running.remove(subtask));
         }
     }
 
     /** Stops following new tasks, and completes when none runs. */
     Mono<Void> close() {
-        isClosed = true;
-        add(0);
+        update(() -> isClosed = true);
         return idle.asMono();
     }
 
-    private void add(int tasks) {
+    /** Like {@link #close}, but waits only for the tasks that the work has cancelled. */
+    Mono<Void> closeAfterSuccess() {
+        update(() -> {
+            isClosed = true;
+            running.removeIf(subtask -> !subtask.isAbandoned());
+        });
+        return idle.asMono();
+    }
+
+    private void update(Runnable change) {
         boolean isIdle;
         synchronized (this) {
-            running += tasks;
-            isIdle = isClosed && running == 0;
+            change.run();
+            isIdle = isClosed && running.isEmpty();
         }
         if (isIdle) {
             idle.tryEmitEmpty();

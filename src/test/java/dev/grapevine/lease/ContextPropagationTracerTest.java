@@ -1,0 +1,36 @@
+package dev.grapevine.lease;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Await;
+import dev.grapevine.replicated.Replicas;
+import dev.grapevine.test.LoopbackCluster;
+import java.time.Duration;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Hooks;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+import reactor.test.StepVerifier;
+
+/** Automatic context propagation wraps every scheduled task, which must not hide the work that a task belongs to. */
+@NullMarked
+class ContextPropagationTracerTest {
+
+    @Test
+    void aNestedLockOnAnotherSchedulerIsRefused() {
+        Hooks.enableAutomaticContextPropagation();
+        try (LoopbackCluster cluster = LoopbackCluster.start(1)) {
+            Leases leases = cluster.node(0).leases(Replicas.all());
+            Mono<Lease> work = Mono.fromCallable(leases.run("a", Duration.ofHours(1), Mono::just)::block)
+                    .subscribeOn(Schedulers.boundedElastic());
+
+            StepVerifier.create(leases.run("a", Await.PATIENCE, lease -> work))
+                    .expectErrorSatisfies(error -> assertThat(error).hasMessageContaining("not reentrant"))
+                    .verify(Await.PATIENCE);
+            assertThat(Hooks.isAutomaticContextPropagationEnabled()).isTrue();
+        } finally {
+            Hooks.disableAutomaticContextPropagation();
+        }
+    }
+}
