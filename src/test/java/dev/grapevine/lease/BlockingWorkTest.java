@@ -164,8 +164,10 @@ class BlockingWorkTest {
     @Test
     void workThatCompletesOnAnotherSchedulerIsReleasedBeforeItsCallCompletes() {
         Mono<Integer> one = Mono.fromCallable(() -> 1).subscribeOn(Schedulers.boundedElastic());
-        Mono<Integer> first =
-                Flux.range(0, 10).hide().subscribeOn(Schedulers.boundedElastic()).next();
+        Mono<Integer> first = Flux.range(0, 10)
+                .hide()
+                .subscribeOn(Schedulers.boundedElastic())
+                .next();
 
         StepVerifier.create(Flux.just(one, Mono.zip(one, one), first)
                         .repeat(50)

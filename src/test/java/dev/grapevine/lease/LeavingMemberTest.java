@@ -95,6 +95,26 @@ class LeavingMemberTest {
     }
 
     @Test
+    void aStopWaitsForALockThatWasTakenAfterTheDrain() {
+        SimulatedCluster cluster = start(3, 3);
+        cluster.await(cluster.node(0).drain(), SOON);
+        StepVerifier work = StepVerifier.create(cluster.node(0)
+                        .leases(Replicas.majority())
+                        .run("a", SOON, lease -> Mono.delay(ofSeconds(1), cluster.scheduler())))
+                .expectNext(0L)
+                .expectComplete()
+                .verifyLater();
+        cluster.advance(ofMillis(100));
+
+        cluster.stop(0);
+        cluster.advance(ofSeconds(2));
+
+        work.verify(ofSeconds(1));
+        assertThat(cluster.await(cluster.node(1).leases(Replicas.majority()).tryRun("a", Mono::just), SOON))
+                .isTrue();
+    }
+
+    @Test
     void locksLastThroughTheDrainWhenAllMembersStopTogether() {
         SimulatedCluster cluster = start(3, 3);
         AtomicInteger done = new AtomicInteger();

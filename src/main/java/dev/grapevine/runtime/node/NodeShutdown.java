@@ -210,7 +210,7 @@ public final class NodeShutdown {
     private Mono<Void> handOver() {
         PeerLinks links = bound().links();
         return Flux.concat(
-                        awaitWork(calls.jobs()::isIdle), // those enqueued since the drain
+                        awaitWork(() -> calls.jobs().isIdle() && leases.isIdle()), // those begun since the drain
                         Mono.defer(this::releaseWork),
                         Mono.defer(() -> awaitEnd(
                                         logged("send pending events", hook.work()), Cutoff.RELEASE, eventLoop()))
