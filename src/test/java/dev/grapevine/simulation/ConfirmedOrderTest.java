@@ -45,7 +45,7 @@ class ConfirmedOrderTest extends StateScenario {
         pass(40);
 
         assertThat(outcome(map(2).remove("token", MAJORITY, LIMIT)))
-                .endsWith("Members required: 2; confirmed: 1 (this member)");
+                .contains("Members required: 2; confirmed: 1 (this member). Too few members are present (1)");
     }
 
     @ParameterizedTest

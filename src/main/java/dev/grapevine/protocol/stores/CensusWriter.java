@@ -199,7 +199,7 @@ final class CensusWriter {
     /** Members that start together choose by rank. If they took the same slot, each crash loop would raise the size. */
     private void replaceAbsentVoter() {
         List<CensusEntry> voters = census.absent().stream()
-                .filter(CensusEntry::holdsVote)
+                .filter(entry -> entry.holdsVote() && recovery.mayReplace(entry.member()))
                 .sorted(Comparator.comparingInt(CensusEntry::absentMinutes))
                 .toList();
         long rank = writers.members().stream()

@@ -43,6 +43,9 @@ final class VoterTracker {
     /** The peers with which a sync began after they knew of this member's slot, or of the pending retirement. */
     private final Set<Origin> informed = new HashSet<>();
 
+    /** The peers that this member has been linked to while it had no slot. */
+    private final Set<Origin> met = new HashSet<>();
+
     /** The peers that this member has been linked to since its leave. */
     private final Set<Origin> lastPeers = new HashSet<>();
 
@@ -132,6 +135,7 @@ final class VoterTracker {
         }
         synced.values().stream().filter(this::hasSameCensus).forEach(peer -> informed.add(peer.origin));
         unlinked.removeIf(writers::hasEnded);
+        met.removeIf(peer -> state.hasTakenSlot() || writers.hasEnded(peer));
 
         if (hasLostSlot()) {
             apply(Event.SLOT_LOST);
@@ -331,7 +335,16 @@ final class VoterTracker {
         return census.hasLeft(peer) && knowsEveryVoter();
     }
 
+    /**
+     * Returns whether this member may take an absent voter's slot. One that it has met may be on the larger side of a
+     * partition that followed the sync, so that both sides would report a majority. A real majority retires it instead.
+     */
+    boolean mayReplace(Origin voter) {
+        return state == VoterState.FOUNDING || !met.contains(voter);
+    }
+
     void linked(Origin peer) {
+        met.add(peer);
         if (hasLeft()) {
             lastPeers.add(peer);
         }

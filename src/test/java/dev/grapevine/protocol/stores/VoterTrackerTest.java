@@ -88,6 +88,20 @@ class VoterTrackerTest {
         assertThat(tracker.worthRescanning()).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, 5", "true, 6"})
+    void aJoinerReplacesOnlyAVoterThatItHasNotMet(boolean hasMet, int size) {
+        startBeside(5);
+        if (hasMet) {
+            tracker.linked(member(5));
+        }
+        lose(5);
+        sync(1, 2, 3);
+
+        assertThat(tracker.state()).isEqualTo(VoterState.ANNOUNCING);
+        assertThat(census.voters().size()).isEqualTo(size);
+    }
+
     @Test
     void aJoinerIsNotHeldUpByOthersThatTakeSlotsWithIt() {
         startBeside(3);
