@@ -98,7 +98,7 @@ public final class BrowserStreams {
      * <p>Call this once, while the application starts, and {@link KeyedBrowserStream#select} per request. The instance buffers the topic from then on, even while it has no clients.
      *
      * @param topic the topic; its subscriber options are ignored
-     * @param keyOf returns the key of a value, or null if it is meant for no client. It must not block. If it or the codec throws, the clients of the key that another instance finds get a reset, or else all clients
+     * @param keyOf returns the key of a value, or null if it is meant for no client. It must not block. If it or the codec throws, all clients get a reset, since the key is unknown
      * @param <T> the value type
      * @return the stream, from which each client selects its keys
      * @throws IllegalStateException if the topic already has eight other key functions, as it does if this is called per request

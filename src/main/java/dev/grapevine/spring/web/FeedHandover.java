@@ -114,7 +114,7 @@ final class FeedHandover {
                         0)
                 .next()
                 .timeout(COPY_TIMEOUT, Mono.fromRunnable(() -> giveUp(feed, peers)), scheduler)
-                .delayUntil(copy -> feed.inherit(copy, isInitial))
+                .doOnNext(copy -> feed.inherit(copy, isInitial))
                 .hasElement();
     }
 

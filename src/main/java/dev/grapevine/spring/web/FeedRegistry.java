@@ -89,8 +89,7 @@ final class FeedRegistry {
         this.settings = settings;
         this.scheduler = scheduler;
         this.bytes = counts.bufferedBytes;
-        this.host = new TopicFeed.Host(
-                grapevine.cluster(), this::now, this::resized, counts, new KeyLookup(grapevine, scheduler));
+        this.host = new TopicFeed.Host(grapevine.cluster(), this::now, this::resized, counts);
     }
 
     private long now() {
@@ -110,7 +109,7 @@ final class FeedRegistry {
         }
         if (source.keyOf() != null && !servesKeys) {
             servesKeys = true;
-            serve(host.keys().serve(this::sourcesOf));
+            serve(KeyResponder.serve(grapevine, this::sourcesOf));
         }
     }
 

@@ -23,7 +23,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 
-/** Encodes the requests and replies of a {@link FeedHandover} and a {@link KeyLookup}. Times travel as ages, so clocks need not agree. */
+/** Encodes the requests and replies of a {@link FeedHandover} and a {@link KeyResponder}. Times travel as ages, so clocks need not agree. */
 final class HandoverFormat {
 
     /** Far below any payload limit. A copy may have any size, and so may one of its messages. */
@@ -70,27 +70,15 @@ final class HandoverFormat {
         });
     }
 
-    static byte[] encode(KeyLookup.Request request) {
-        return bytes(out -> {
-            out.writeUTF(request.topic());
-            write(request.payload(), out);
-            for (KeyLookup.Sample sample : request.samples()) {
-                write(sample.payload(), out);
-                out.writeUTF(sample.key());
-            }
-            write(null, out);
-        });
-    }
-
-    static KeyLookup.Request decodeKeyRequest(byte[] bytes) {
+    static KeyResponder.Request decodeKeyRequest(byte[] bytes) {
         return read(List.of(bytes), in -> {
             String topic = in.readUTF();
             Bytes payload = Objects.requireNonNull(payload(in), "The request has no payload");
-            List<KeyLookup.Sample> samples = new ArrayList<>();
+            List<KeyResponder.Sample> samples = new ArrayList<>();
             for (Bytes sample = payload(in); sample != null; sample = payload(in)) {
-                samples.add(new KeyLookup.Sample(sample, in.readUTF()));
+                samples.add(new KeyResponder.Sample(sample, in.readUTF()));
             }
-            return new KeyLookup.Request(topic, payload, samples);
+            return new KeyResponder.Request(topic, payload, samples);
         });
     }
 
@@ -99,10 +87,6 @@ final class HandoverFormat {
             out.writeBoolean(key.isPresent());
             out.writeUTF(key.orElse(""));
         });
-    }
-
-    static Optional<String> decodeKey(byte[] bytes) {
-        return read(List.of(bytes), in -> in.readBoolean() ? Optional.of(in.readUTF()) : Optional.empty());
     }
 
     /** Encodes a copy on demand. */

@@ -55,16 +55,14 @@ final class ReplayBuffer<T> {
      * @param value null if the message is missing, or the codec or key function of this instance fails on it
      * @param payload see {@link Payloads}; null if the message is missing
      * @param key null unless the topic is keyed
-     * @param isKeyKnown false if the clients of any key may be missing the message
      */
     record Content<T>(
             @Nullable T value,
             @Nullable Bytes payload,
-            @Nullable String key,
-            boolean isKeyKnown) {
+            @Nullable String key) {
 
         static <T> Content<T> gap(@Nullable Bytes payload) {
-            return new Content<>(null, payload, null, false);
+            return new Content<>(null, payload, null);
         }
     }
 
@@ -259,7 +257,7 @@ final class ReplayBuffer<T> {
             return;
         }
         T value = content.value();
-        if (!content.isKeyKnown()) {
+        if (value == null) {
             keys.addGap(end());
             version++;
         } else if (content.key() != null && !keys.add(content.key(), end())) {

@@ -55,7 +55,7 @@ final class StreamCounts {
     void unreadable(String topic, Throwable error) {
         if (isDue("topic " + error.getClass().getName())) {
             log.warn(
-                    "The codec or key function of topic '{}' failed on a message, so the clients of its browser stream are reset: those of its key if another instance can tell it, and otherwise all",
+                    "The codec or key function of topic '{}' failed on a message, so all clients of its browser stream on this instance are reset",
                     topic,
                     error);
         }

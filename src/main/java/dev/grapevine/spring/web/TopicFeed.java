@@ -3,6 +3,7 @@ package dev.grapevine.spring.web;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.spring.web.ReplayBuffer.Content;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Envelope;
 import dev.grapevine.topic.Gap;
@@ -35,9 +36,11 @@ final class TopicFeed<T> {
 
     private static final Logger log = LoggerFactory.getLogger(TopicFeed.class);
 
+    /** The deliveries that may wait behind the repair of a gap. Later ones stay in the node's backlog. */
+    private static final int MAX_WAITING = 256;
+
     private final Topic<Envelope<Bytes>> topic;
     private final FeedRegistry.Source<T> source;
-    private final MessageDecoder<T> decoder;
     private final byte[] scope;
     private final Host host;
     /** With the selection of each client of a keyed topic. */
@@ -57,7 +60,7 @@ final class TopicFeed<T> {
      *
      * @param onResize called without a lock with each change of a buffer's size
      */
-    record Host(String cluster, LongSupplier clock, LongConsumer onResize, StreamCounts counts, KeyLookup keys) {}
+    record Host(String cluster, LongSupplier clock, LongConsumer onResize, StreamCounts counts) {}
 
     /** Creates a feed that is not subscribed yet. */
     TopicFeed(FeedRegistry.Source<T> source, ReplayBuffer<T> buffer, Host host) {
@@ -67,7 +70,6 @@ final class TopicFeed<T> {
                 .withCodec(Codecs.bytes())
                 .envelopes();
         this.source = source;
-        this.decoder = new MessageDecoder<>(source, host);
         this.scope = Cursor.scope(host.cluster(), topic.name());
         this.buffer = buffer;
         this.host = host;
@@ -99,7 +101,7 @@ final class TopicFeed<T> {
                     ? topic.deliveries()
                     : topic.replay(start -> change(null, () -> buffer.start(start, now())), caughtUp::success);
             subscription.update(deliveries
-                    .flatMapSequential(delivery -> prepare(delivery, repair), MessageDecoder.MAX_WAITING, 1)
+                    .flatMapSequential(delivery -> prepare(delivery, repair), MAX_WAITING, 1)
                     .subscribe(Runnable::run, this::fail, this::close));
             if (isCausal) {
                 caughtUp.success();
@@ -122,15 +124,12 @@ final class TopicFeed<T> {
         return opened.asMono();
     }
 
-    /** Emits the change that adds a delivery. It is delayed if another instance has to find the key or repair a gap. */
+    /** Emits the change that adds a delivery. It is delayed if another instance has to repair a gap. */
     private Mono<Runnable> prepare(Delivery<Envelope<Bytes>> delivery, Mono<Boolean> repair) {
         if (delivery instanceof Message<Envelope<Bytes>> message) {
-            return prepare(
-                    message.publisher(),
-                    message.priority(),
-                    message.sequence(),
-                    Payloads.pack(message.value()),
-                    host.clock());
+            Bytes payload = Payloads.pack(message.value());
+            return Mono.just(
+                    () -> add(message.publisher(), message.priority(), message.sequence(), payload, host.clock()));
         }
         Gap<?> gap = (Gap<?>) delivery;
         return (gap.reason() == Gap.Reason.LOST ? repair : Mono.just(false))
@@ -144,12 +143,22 @@ final class TopicFeed<T> {
         }
     }
 
-    /** Emits the change that adds a message, or a gap up to the sequence number if there is no payload. */
-    private Mono<Runnable> prepare(
+    /** Adds a message, or a gap up to the sequence number if there is no payload. */
+    private void add(
             Origin publisher, Priority priority, long sequence, @Nullable Bytes payload, LongSupplier arrival) {
-        return decoder.decode(publisher, payload)
-                .map(content -> () -> change(
-                        content.key(), () -> buffer.add(publisher, priority, sequence, content, arrival.getAsLong())));
+        Content<T> content = payload == null ? Content.gap(null) : decode(payload);
+        change(content.key(), () -> buffer.add(publisher, priority, sequence, content, arrival.getAsLong()));
+    }
+
+    /** An unreadable message is a gap for all keys. Its payload is kept, since the next version may understand it. */
+    private Content<T> decode(Bytes payload) {
+        try {
+            T value = Payloads.decode(payload, source.topic().codec());
+            return new Content<>(value, payload, source.keyOf(value));
+        } catch (Throwable error) { // also a LinkageError, or a checked exception of Kotlin
+            host.counts().unreadable(topic.name(), error);
+            return Content.gap(payload);
+        }
     }
 
     String name() {
@@ -179,7 +188,7 @@ final class TopicFeed<T> {
     }
 
     /** Adds a copy of another instance's buffer. Later copies add only to publishers that have just departed. */
-    Mono<Void> inherit(BufferCopy copy, boolean isInitial) {
+    void inherit(BufferCopy copy, boolean isInitial) {
         long now = now();
         Set<BufferCopy.Stream> wanted = new LinkedHashSet<>(copy.streams());
         change(null, () -> {
@@ -193,21 +202,14 @@ final class TopicFeed<T> {
                 buffer.start(new ReplayStart(stream.publisher(), stream.priority(), first, first), now);
             }
         });
-        return Flux.fromIterable(copy.items())
-                .filter(item -> wanted.contains(copy.streams().get(item.stream())))
-                .flatMapSequential(
-                        item -> {
-                            BufferCopy.Stream stream = copy.streams().get(item.stream());
-                            LongSupplier arrival = isInitial ? item::arrival : host.clock();
-                            return prepare(
-                                    stream.publisher(), stream.priority(), item.sequence(), item.payload(), arrival);
-                        },
-                        MessageDecoder.MAX_WAITING,
-                        1)
-                .doOnNext(Runnable::run)
-                .doOnComplete(
-                        () -> change(null, () -> wanted.forEach(stream -> buffer.inheritDeparture(stream, now()))))
-                .then();
+        for (BufferCopy.Item item : copy.items()) {
+            BufferCopy.Stream stream = copy.streams().get(item.stream());
+            if (wanted.contains(stream)) {
+                LongSupplier arrival = isInitial ? item::arrival : host.clock();
+                add(stream.publisher(), stream.priority(), item.sequence(), item.payload(), arrival);
+            }
+        }
+        change(null, () -> wanted.forEach(stream -> buffer.inheritDeparture(stream, now())));
     }
 
     void crashed(Origin member) {
@@ -283,7 +285,11 @@ final class TopicFeed<T> {
 
     T valueOf(ReplayBuffer.Entry<T> message) {
         T value = message.value();
-        return value != null ? value : decoder.valueOf(Objects.requireNonNull(message.payload()));
+        return value != null
+                ? value
+                : Payloads.decode(
+                        Objects.requireNonNull(message.payload()),
+                        source.topic().codec());
     }
 
     synchronized void attach(TopicClient<T, ?> client) {

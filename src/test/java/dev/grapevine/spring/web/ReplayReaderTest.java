@@ -30,12 +30,7 @@ class ReplayReaderTest {
             new MemberHistory(Map.of(ANN, 0L)));
 
     private void receive(long sequence, long now) {
-        buffer.add(
-                ANN,
-                Priority.NORMAL,
-                sequence,
-                new ReplayBuffer.Content<>("m" + sequence, Bytes.EMPTY, null, true),
-                now);
+        buffer.add(ANN, Priority.NORMAL, sequence, new ReplayBuffer.Content<>("m" + sequence, Bytes.EMPTY, null), now);
     }
 
     private static List<Object> read(ReplayReader<String> reader, long now) {
