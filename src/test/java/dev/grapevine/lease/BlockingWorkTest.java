@@ -45,6 +45,17 @@ class BlockingWorkTest {
         return at(member).withLeaseTime(Duration.ofSeconds(2));
     }
 
+    /** The lock is then free sooner than a grace period would allow. */
+    private void assertHeldUntil(Semaphore end) {
+        StepVerifier.create(at(1).run("a", Duration.ofMillis(300), Mono::just))
+                .expectError(LeaseHeldException.class)
+                .verify(Await.PATIENCE);
+        end.release();
+        assertThat(at(1).run("a", Duration.ofSeconds(3), lease -> Mono.just("free"))
+                        .block())
+                .isEqualTo("free");
+    }
+
     @Test
     void aContendedLockExcludesAndItsTokensRise() {
         int count = TestScale.size(300, 3_000);
@@ -128,13 +139,7 @@ class BlockingWorkTest {
                 .subscribe();
         assertThat(Await.opened(failed)).isTrue();
 
-        StepVerifier.create(at(1).run("a", Duration.ofMillis(300), Mono::just))
-                .expectError(LeaseHeldException.class)
-                .verify(Await.PATIENCE);
-        end.release();
-        assertThat(at(1).run("a", Duration.ofSeconds(3), lease -> Mono.just("free"))
-                        .block())
-                .isEqualTo("free");
+        assertHeldUntil(end);
     }
 
     @Test
@@ -152,13 +157,7 @@ class BlockingWorkTest {
                 .expectComplete()
                 .verify(Await.PATIENCE);
 
-        StepVerifier.create(at(1).run("a", Duration.ofMillis(300), Mono::just))
-                .expectError(LeaseHeldException.class)
-                .verify(Await.PATIENCE);
-        end.release();
-        assertThat(at(1).run("a", Duration.ofSeconds(3), lease -> Mono.just("free"))
-                        .block())
-                .isEqualTo("free");
+        assertHeldUntil(end);
     }
 
     @Test

@@ -10,6 +10,7 @@ import dev.grapevine.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
@@ -112,6 +113,84 @@ class WorkUnderLeaseTest {
 
         assertAt(1, elapsed());
         assertAt(6, successorStart(1));
+    }
+
+    /** Built like Spring's reactive transactions. */
+    private <T> Flux<T> transaction(Flux<T> statements, Duration commit) {
+        return Flux.usingWhen(Mono.just("connection"), connection -> statements, connection -> statement(commit));
+    }
+
+    private <T> Mono<T> failingAfterASecond() {
+        return after(ofSeconds(1)).then(Mono.error(new IllegalStateException()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"zip", "flatMap", "timeout with an error", "timeout with a value"})
+    void aCommitThatTheWorkCancelsKeepsTheLockUntilItEnds(String canceller) {
+        Mono<Long> commit =
+                Mono.defer(() -> transaction(Flux.just(1L), ofSeconds(3)).single());
+        Mono<Long> work =
+                switch (canceller) {
+                    case "zip" -> Mono.zip(commit, failingAfterASecond()).thenReturn(1L);
+                    case "flatMap" ->
+                        Flux.just(commit, this.<Long>failingAfterASecond())
+                                .flatMap(branch -> branch)
+                                .last();
+                    case "timeout with an error" ->
+                        commit.timeout(after(ofSeconds(1)), Mono.error(new IllegalStateException()));
+                    default -> commit.timeout(after(ofSeconds(1)), Mono.just(0L));
+                };
+
+        failure(locked("a", work));
+
+        assertAt(1, elapsed());
+        assertAt(3, successorStart(1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"future", "callback", "connection", "other library"})
+    void aCallThatTheWorkCancelsKeepsTheLockForTheGracePeriod(String kind) {
+        Mono<Object> call = Mono.defer(() -> switch (kind) {
+            case "future" -> Mono.fromFuture(new CompletableFuture<>());
+            case "callback" -> Mono.create(sink -> {});
+            case "connection" -> Mono.usingWhen(Mono.just("connection"), connection -> endless, Mono::just);
+            default -> Mono.from(subscriber -> endless.subscribe(subscriber));
+        });
+
+        assertThat(failure(locked("a", Mono.when(call, failingAfterASecond()))))
+                .isInstanceOf(IllegalStateException.class);
+
+        assertAt(1, elapsed());
+        assertAt(6, successorStart(1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"first row", "first match", "error in a row", "error after the query"})
+    void workThatWaitsForNoCancelledCallReleasesImmediately(String kind) {
+        Flux<Long> rows = Flux.defer(() -> transaction(after(ofMillis(10)).repeat(5), Duration.ZERO));
+        Flux<Long> work =
+                switch (kind) {
+                    case "first row" -> rows.next().flux();
+                    case "first match" ->
+                        rows.concatMap(row -> after(ofMillis(10))).take(1);
+                    case "error in a row" ->
+                        rows.concatMap(row -> after(ofMillis(10)).then(Mono.error(new IllegalStateException())));
+                    default -> rows.thenMany(Mono.error(new IllegalStateException()));
+                };
+
+        failure(locked("a", work.then()));
+
+        assertAt(0, successorStart(1));
+    }
+
+    @Test
+    void aNestedCallThatIsCancelledWhileItWaitsDoesNotDelayTheRelease() {
+        at(2).run("b", SOON, lease -> endless).subscribe();
+        cluster.advance(ofMillis(100));
+
+        failure(locked("a", Mono.when(locked("b", endless), failingAfterASecond())));
+
+        assertAt(1, successorStart(1));
     }
 
     @Test

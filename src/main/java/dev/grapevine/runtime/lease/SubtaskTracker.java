@@ -12,7 +12,7 @@ import reactor.core.scheduler.Schedulers;
 
 /**
  * Follows some work onto Reactor's schedulers. When a {@code zip} or a {@code timeout} cancels a branch, nothing else shows
- * that it still runs.
+ * that it still runs. It also counts the cancelled calls that {@link CallObserver} reports.
  *
  * <p>An operator's task belongs to the tracker in its subscriber's context. Other tasks, and those that an earlier hook
  * has wrapped, belong to the tracker of the thread that schedules them.
@@ -38,14 +38,16 @@ final class SubtaskTracker {
 
     private final Sinks.Empty<Void> idle = Sinks.empty();
     private final List<Subtask> running = new ArrayList<>();
+    private long abandonedCalls;
     private volatile boolean isClosed;
 
-    /** Adds the hook to all of Reactor's schedulers, once. */
+    /** Adds the hooks to Reactor, once. */
     static synchronized void install() {
         if (isInstalled) {
             return;
         }
         isInstalled = true;
+        CallObserver.install();
         Schedulers.onScheduleHook(SubtaskTracker.class.getName(), task -> {
             Scope scope = scopeOf(CallerInspector.downstream(task));
             return scope == null || scope.tracker.isClosed ? task : () -> runScheduled(scope, task);
@@ -97,7 +99,11 @@ final class SubtaskTracker {
         }
     }
 
-    /** Stops following new tasks, and completes when none runs. */
+    void addAbandonedCalls(int count) {
+        update(() -> abandonedCalls += count);
+    }
+
+    /** Stops following new tasks, and completes when no task runs and every abandoned call has ended. */
     Mono<Void> close() {
         update(() -> isClosed = true);
         return idle.asMono();
@@ -116,7 +122,7 @@ final class SubtaskTracker {
         boolean isIdle;
         synchronized (this) {
             change.run();
-            isIdle = isClosed && running.isEmpty();
+            isIdle = isClosed && running.isEmpty() && abandonedCalls == 0;
         }
         if (isIdle) {
             idle.tryEmitEmpty();
