@@ -94,6 +94,7 @@ public final class NodeCore {
     private final StepEffects step;
     private Time latest;
     private long lastTick;
+    private boolean isStoring;
     private Effect.AbsenceChanged absence = Effect.AbsenceChanged.NONE;
 
     /** Receives the effects of the cores. */
@@ -239,6 +240,9 @@ public final class NodeCore {
         } else if (input instanceof Input.Restore restore) {
             stores.restore(restore, now, out);
             overlay.awaitStartingMembers();
+            isStoring = true;
+        } else if (input instanceof Input.StorageChanged storage) {
+            isStoring = storage.isWorking();
         } else if (input instanceof Input.Synced synced) {
             stores.synced(synced.position(), out);
             stores.checkConfirmations(swim.present().keySet(), now, out);
@@ -340,6 +344,7 @@ public final class NodeCore {
             }
         } else if (frame instanceof StoreList list) {
             stores.receive(peer, list, now);
+            calls.peerSynced(peer, list.ready() && !list.lacksData());
             capabilities.infer(peer, false);
             relays.updateZone(peer);
         } else if (frame instanceof Relayed relayed) {
@@ -863,6 +868,11 @@ public final class NodeCore {
         @Override
         public boolean isInInitialSync() {
             return stores.isInInitialSync();
+        }
+
+        @Override
+        public boolean hasUnstoredData() {
+            return !isStoring && stores.hasData();
         }
 
         @Override

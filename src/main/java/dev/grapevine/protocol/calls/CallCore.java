@@ -48,6 +48,7 @@ public final class CallCore {
     private final SessionTable sessions;
     private final Directory directory;
     private final RequestCaller requests;
+    private final LastCopyGuard lastCopy;
     private final JobDispatcher jobs;
     private final CallExecutor executor;
     private final List<Wait> waits = new ArrayList<>();
@@ -74,7 +75,8 @@ public final class CallCore {
         this.sessions = new SessionTable(self, maxPayloadBytes, cluster, step, new SessionListener());
         this.directory = new Directory(sessions, cluster, step, random);
         this.requests = new RequestCaller(sessions, directory, cluster, step);
-        this.jobs = new JobDispatcher(sessions, directory, step, random);
+        this.lastCopy = new LastCopyGuard(cluster, step);
+        this.jobs = new JobDispatcher(sessions, directory, lastCopy, step, random);
         this.executor = new CallExecutor(sessions, cluster, step);
     }
 
@@ -188,6 +190,12 @@ public final class CallCore {
         isTouched = true;
         sessions.linkDown(peer);
         directory.memberChanged(peer);
+        lastCopy.peerChanged(peer, false);
+    }
+
+    /** Records whether a linked peer holds a copy of the replicated data. */
+    public void peerSynced(Origin peer, boolean hasCopy) {
+        lastCopy.peerChanged(peer, hasCopy);
     }
 
     public void receive(Origin peer, CallSegment segment) {

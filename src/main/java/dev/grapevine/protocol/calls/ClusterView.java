@@ -27,6 +27,9 @@ public interface ClusterView {
     /** Returns whether the initial sync is in progress, so that the node may not know its cluster's members. */
     boolean isInInitialSync();
 
+    /** Returns whether this member holds replicated data, and has no working storage. */
+    boolean hasUnstoredData();
+
     LinkState linkState(Origin peer);
 
     boolean supports(Origin peer, Capability capability);

@@ -43,6 +43,7 @@ final class JobDispatcher {
 
     private final SessionTable sessions;
     private final Directory directory;
+    private final LastCopyGuard lastCopy;
     private final CallStep step;
     private final RandomGenerator random;
     private final RetryRouter router;
@@ -56,12 +57,14 @@ final class JobDispatcher {
     /** The jobs in their backoff. */
     private final TreeSet<OpenJob> delayed = new TreeSet<>(OpenJob.BY_RETRY_TIME);
 
-    JobDispatcher(SessionTable sessions, Directory directory, CallStep step, RandomGenerator random) {
+    JobDispatcher(
+            SessionTable sessions, Directory directory, LastCopyGuard lastCopy, CallStep step, RandomGenerator random) {
         this.sessions = sessions;
         this.directory = directory;
+        this.lastCopy = lastCopy;
         this.step = step;
         this.random = random;
-        this.router = new RetryRouter(directory, step);
+        this.router = new RetryRouter(directory, lastCopy, step);
     }
 
     boolean isIdle() {
@@ -268,7 +271,8 @@ final class JobDispatcher {
             // The first loss of a worker is hardly the job's fault, so it is isolated only if it cannot afford another.
             boolean isSuspect = job.losses >= Math.min(2, attemptsLeft);
             boolean isFailover = job.attempts == 1 && (cause == Cause.RESPONDER_LOST || cause == Cause.ABANDONED);
-            job.failures = job.failures.failed(worker.origin(), directory.members(worker.name), isSuspect);
+            job.failures =
+                    job.failures.failed(worker.origin(), directory.members(worker.name), job.losses > 0, isSuspect);
             retry(job, isFailover ? 0 : backoff(job));
         }
     }
@@ -294,6 +298,7 @@ final class JobDispatcher {
         if (session.openCalls > 0) {
             for (OpenJob job : List.copyOf(open.values())) {
                 if (job.worker != null && job.worker.session == session) {
+                    lastCopy.memberLost();
                     failed(job, job.worker, hasLeft ? Cause.ABANDONED : Cause.RESPONDER_LOST, step.recentPause());
                 }
             }

@@ -12,22 +12,25 @@ import java.util.TreeSet;
  *
  * @param failedOn the workers on which an attempt failed
  * @param undecodableOn the workers that could not decode the job
- * @param isSuspect whether the job may be what crashed its workers
+ * @param hasLostWorker whether the job may be what crashed a worker
+ * @param isSuspect whether it is therefore kept apart from others like it
  */
-record JobFailures(Set<Origin> failedOn, Set<Origin> undecodableOn, boolean isSuspect) {
+record JobFailures(Set<Origin> failedOn, Set<Origin> undecodableOn, boolean hasLostWorker, boolean isSuspect) {
 
-    static final JobFailures NONE = new JobFailures(Set.of(), Set.of(), false);
+    static final JobFailures NONE = new JobFailures(Set.of(), Set.of(), false, false);
 
-    static JobFailures of(List<Origin> failedOn) {
-        return failedOn.isEmpty() ? NONE : new JobFailures(new TreeSet<>(failedOn), Set.of(), false);
+    static JobFailures of(List<Origin> failedOn, boolean hasLostWorker) {
+        return failedOn.isEmpty() && !hasLostWorker
+                ? NONE
+                : new JobFailures(new TreeSet<>(failedOn), Set.of(), hasLostWorker, false);
     }
 
-    JobFailures failed(Origin worker, List<Member> workers, boolean isSuspect) {
-        return new JobFailures(with(failedOn, worker, workers), undecodableOn, isSuspect);
+    JobFailures failed(Origin worker, List<Member> workers, boolean hasLostWorker, boolean isSuspect) {
+        return new JobFailures(with(failedOn, worker, workers), undecodableOn, hasLostWorker, isSuspect);
     }
 
     JobFailures undecodable(Origin worker, List<Member> workers) {
-        return new JobFailures(failedOn, with(undecodableOn, worker, workers), isSuspect);
+        return new JobFailures(failedOn, with(undecodableOn, worker, workers), hasLostWorker, isSuspect);
     }
 
     boolean isUndecodableOnAll(List<Member> workers) {

@@ -44,7 +44,8 @@ final class OpenJob {
         this.submit = submit;
         this.backlog = backlog;
         this.attempts = submit.history().attempts();
-        this.failures = JobFailures.of(submit.history().failedWorkers());
+        this.failures = JobFailures.of(
+                submit.history().failedWorkers(), submit.history().crashes() > 0);
         this.retryAt = now;
     }
 

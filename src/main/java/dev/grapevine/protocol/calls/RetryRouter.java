@@ -14,12 +14,15 @@ final class RetryRouter {
     private static final int FAILED_THE_JOB = 1;
     private static final int THROTTLED = 2;
     private static final int CANNOT_DECODE = 4;
+    private static final int HOLDS_LAST_COPY = 8;
 
     private final Directory directory;
+    private final LastCopyGuard lastCopy;
     private final CallStep step;
 
-    RetryRouter(Directory directory, CallStep step) {
+    RetryRouter(Directory directory, LastCopyGuard lastCopy, CallStep step) {
         this.directory = directory;
+        this.lastCopy = lastCopy;
         this.step = step;
     }
 
@@ -28,6 +31,10 @@ final class RetryRouter {
             return false;
         }
         int penalty = penalty(job, worker);
+        if (penalty >= HOLDS_LAST_COPY) {
+            job.backlog.stalls.lastCopyProtected();
+            return false;
+        }
         return penalty <= tolerated(job) || penalty <= lowestPenalty(job);
     }
 
@@ -56,8 +63,10 @@ final class RetryRouter {
         return lowest;
     }
 
-    private static int penalty(OpenJob job, Responder worker) {
-        return penalty(job, worker.origin()) + (worker.health.isThrottled() ? THROTTLED : 0);
+    private int penalty(OpenJob job, Responder worker) {
+        return penalty(job, worker.origin())
+                + (worker.health.isThrottled() ? THROTTLED : 0)
+                + (job.failures.hasLostWorker() && lastCopy.protects(worker) ? HOLDS_LAST_COPY : 0);
     }
 
     private static int penalty(OpenJob job, Origin worker) {

@@ -27,6 +27,7 @@ final class StallDetector {
     private long undecodableDueAt;
     private boolean isStarved;
     private boolean isStalled;
+    private boolean hasReportedLastCopy;
 
     StallDetector(CallName queue, Directory directory, CallStep step) {
         this.queue = queue;
@@ -81,6 +82,15 @@ final class StallDetector {
         if (step.hasPassed(undecodableDueAt)) {
             undecodableDueAt = step.now() + JobDispatcher.DECODER_WAIT_NANOS;
             report(Stall.UNDECODABLE);
+        }
+    }
+
+    /** That wait is intended, so the workers are not reported as busy. */
+    void lastCopyProtected() {
+        progressAt = step.now();
+        if (!hasReportedLastCopy) {
+            hasReportedLastCopy = true;
+            report(Stall.LAST_COPY);
         }
     }
 

@@ -197,7 +197,7 @@ final class AttemptScheduler implements JobIndex.Listener {
                 new CallCommand.JobPolicy(attempts + 1, 0, 0, job.policy().timeout() * MILLISECOND),
                 HeaderedBytes.of(job.payload(), tag.addTo(job.headers()).toBytes()),
                 job.bulk(),
-                new CallCommand.JobHistory(attempts, entry.failedWorkers));
+                new CallCommand.JobHistory(attempts, entry.state.crashes(), entry.failedWorkers));
     }
 
     /** Asks for one agreement on all jobs that have been held since the last call, or if required on none. */

@@ -70,10 +70,11 @@ public sealed interface CallCommand {
      * The earlier attempts of a stored job, which is submitted again for each attempt.
      *
      * @param attempts their number, which counts toward {@link JobPolicy#maxAttempts}
+     * @param crashes how many members in a row were lost while they may have been running it
      * @param failedWorkers the workers on which the latest of them failed, the most recent one last
      */
-    record JobHistory(int attempts, List<Origin> failedWorkers) {
-        public static final JobHistory NONE = new JobHistory(0, List.of());
+    record JobHistory(int attempts, int crashes, List<Origin> failedWorkers) {
+        public static final JobHistory NONE = new JobHistory(0, 0, List.of());
     }
 
     /** The retries and the timeout of a job. */

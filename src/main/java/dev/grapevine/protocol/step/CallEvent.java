@@ -78,7 +78,9 @@ public sealed interface CallEvent {
         /** Every attempt fails, on every worker. */
         WORKERS_FAILING,
         /** No worker can decode a job. */
-        UNDECODABLE
+        UNDECODABLE,
+        /** A job has lost a worker, and is kept from one that holds the last copy of the data. */
+        LAST_COPY
     }
 
     /** The members that serve a name changed. They are sorted by origin. */

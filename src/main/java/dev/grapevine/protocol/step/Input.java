@@ -307,6 +307,9 @@ public sealed interface Input {
     /** The journal is on disk up to the position of an {@link Effect.Journaled}. */
     record Synced(long position) implements OfStore {}
 
+    /** Reports that the journal cannot be written, or that it can again. */
+    record StorageChanged(boolean isWorking) implements OfStore {}
+
     /** Continues long work, in response to {@link Effect.Unfinished}. */
     record Proceed() implements OfStore {}
 }

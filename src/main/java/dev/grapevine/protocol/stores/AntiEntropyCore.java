@@ -219,6 +219,15 @@ public final class AntiEntropyCore {
         return stores.isPersistent(name);
     }
 
+    /** Returns whether a persistent store other than the census has content. */
+    public boolean hasData() {
+        return stores.all().stream()
+                .map(Store::replica)
+                .anyMatch(replica -> replica.isPersistent()
+                        && replica.hasContent()
+                        && !replica.name().equals(Census.STORE));
+    }
+
     /** Sets the expected size of the cluster; 0 if none is configured. */
     public void expect(int members) {
         writers.expect(members);

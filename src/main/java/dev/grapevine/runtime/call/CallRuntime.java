@@ -236,6 +236,9 @@ public final class CallRuntime {
             case WORKERS_FAILING -> "whose workers have failed every attempt for a minute or more; see their logs";
             case UNDECODABLE ->
                 "whose workers cannot decode some of them; start a worker with the sender's version and codec";
+            case LAST_COPY ->
+                "because they may have crashed a member, and their worker holds the last copy of the cluster's data."
+                        + " They start when another member is ready, or after 5 minutes";
         };
     }
 

@@ -128,6 +128,7 @@ final class JournalWriter {
         this.logFailure = directory.startFailure();
         if (logFailure != null) {
             log.failed(logFailure);
+            commands.accept(new Input.StorageChanged(false));
             hasGap = true;
             backOff(MAX_BACKOFF_NANOS);
         }
@@ -313,6 +314,7 @@ final class JournalWriter {
         onLogWorker(() -> directory.rebuild(state), (bytes, elapsed) -> {
             snapshotWritten(bytes, elapsed);
             logFailure = null;
+            commands.accept(new Input.StorageChanged(true));
         });
     }
 
@@ -368,6 +370,7 @@ final class JournalWriter {
     private void logFailed(Throwable failure) {
         if (logFailure == null) {
             log.failed(failure);
+            commands.accept(new Input.StorageChanged(false));
         }
         dropQueue();
         if (logFailure != null || !isClosing) { // a stop gets one attempt to rebuild

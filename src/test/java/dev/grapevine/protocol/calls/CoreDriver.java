@@ -42,6 +42,7 @@ final class CoreDriver implements ClusterView {
     boolean peersAnswerPolls = true;
     boolean peersHaveLeft;
     boolean isPartial;
+    boolean hasUnstoredData;
 
     private final Lifecycle lifecycle = new Lifecycle();
     private final CallCore core;
@@ -174,6 +175,11 @@ final class CoreDriver implements ClusterView {
     @Override
     public boolean supports(Origin peer, Capability capability) {
         return capability == Capability.FAILOVER ? peersAnswerPolls : peersMoveRequests;
+    }
+
+    @Override
+    public boolean hasUnstoredData() {
+        return hasUnstoredData;
     }
 
     @Override

@@ -323,7 +323,7 @@ class JobDispatcherTest {
     }
 
     private static CallCommand stored(long id, List<Origin> failedOn) {
-        JobHistory history = new JobHistory(failedOn.size(), failedOn);
+        JobHistory history = new JobHistory(failedOn.size(), 0, failedOn);
         return new CallCommand.Submit(id, QUEUE, null, policy(failedOn.size() + 1), Bytes.EMPTY, 0, history);
     }
 

@@ -1,0 +1,116 @@
+package dev.grapevine.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.LogLines;
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.simulation.SimulatedCluster;
+import dev.grapevine.storage.SyncPolicy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import reactor.core.publisher.Mono;
+
+/** A job that ends its process is kept from the last copy of the cluster's data. */
+@Tag("ci")
+class CrashingJobTest {
+
+    private static final Duration SECOND = Duration.ofSeconds(1);
+
+    @ParameterizedTest
+    @CsvSource({"2, 15, false", "2, 200, false", "3, 120, false", "2, 15, true", "3, 120, true"})
+    void theDataSurvivesUntilTheJobHasEnded(int members, int restartSeconds, boolean isSent) {
+        JobCluster jobs = new JobCluster(members);
+        SimulatedCluster cluster = jobs.cluster;
+        List<Integer> crashed = new ArrayList<>();
+        jobs.await(cluster.node(0).map("carts", Codecs.utf8()).put("ada", "apples"));
+        cluster.onStart((member, node) -> node.queue("mails", Codecs.utf8())
+                .work(job -> {
+                    crashed.add(member);
+                    jobs.sleep(SECOND).subscribe(due -> cluster.crash(member));
+                    jobs.sleep(SECOND.multipliedBy(1 + restartSeconds)).subscribe(due -> cluster.replace(member));
+                    return Mono.never();
+                })
+                .delaySubscription(
+                        jobs.sleep(SECOND.multipliedBy(member == 0 ? 2 : 0))) // a sent job ends with its sender
+                .subscribe());
+        cluster.advance(SECOND);
+
+        (isSent ? jobs.queue(0).send("huge") : jobs.queue(1).enqueue("huge"))
+                .onErrorComplete()
+                .subscribe();
+        cluster.advance(SECOND.multipliedBy(4 * restartSeconds + 150));
+
+        assertThat(crashed).hasSizeBetween(isSent ? 2 : 4, isSent ? 5 : 4);
+        assertThat(IntStream.range(0, members)).allSatisfy(member -> {
+            assertThat(cluster.node(member).map("carts", Codecs.utf8()).get("ada"))
+                    .isEqualTo("apples");
+            assertThat(jobs.queue(member).stats().dead()).isEqualTo(isSent ? 0 : 1);
+        });
+    }
+
+    @Test
+    void theLastMemberRunsOtherJobsImmediatelyAndTheSuspectsAfterFiveMinutes() {
+        JobCluster jobs = new JobCluster(2);
+        Duration lostAt = loseWorker(jobs);
+
+        List<String> lines = LogLines.of("dev.grapevine.runtime.call.CallRuntime", () -> {
+            jobs.cluster.advance(Duration.ofSeconds(30));
+            jobs.await(jobs.queue(0).enqueue("other"));
+            jobs.cluster.advance(SECOND);
+            assertThat(jobs.done).containsExactly("other");
+            jobs.until(() -> jobs.done.size() == 3);
+        });
+
+        assertThat(jobs.cluster.time().minus(lostAt)).isBetween(Duration.ofSeconds(300), Duration.ofSeconds(330));
+        assertThat(lines).singleElement().asString().contains("queue 'mails'", "last copy");
+    }
+
+    @Test
+    void aMemberWithStorageDoesNotWait() {
+        JobCluster jobs = new JobCluster(2, builder -> builder.storage(SyncPolicy.EVERY_SECOND));
+        loseWorker(jobs);
+
+        jobs.cluster.advance(Duration.ofSeconds(30));
+
+        assertThat(jobs.done).containsExactlyInAnyOrder("enqueued", "sent");
+    }
+
+    @Test
+    void aMemberWhoseDiskIsFullWaits() {
+        JobCluster jobs = new JobCluster(2, builder -> builder.storage(SyncPolicy.EVERY_SECOND));
+        jobs.cluster.disk(0).capacity(0);
+        loseWorker(jobs);
+
+        jobs.cluster.advance(Duration.ofSeconds(30));
+
+        assertThat(jobs.done).isEmpty();
+    }
+
+    @Test
+    void theLastMemberRunsTheSuspectsBeforeItStops() {
+        JobCluster jobs = new JobCluster(2);
+        loseWorker(jobs);
+        jobs.cluster.advance(Duration.ofSeconds(30));
+
+        jobs.stop(0);
+
+        assertThat(jobs.done).containsExactlyInAnyOrder("enqueued", "sent");
+    }
+
+    /** Member 1 crashes while it runs a job of each kind, and member 0 remains as their sender and only worker. */
+    private static Duration loseWorker(JobCluster jobs) {
+        jobs.work(job -> Mono.never(), 1);
+        jobs.await(jobs.queue(0).enqueue("enqueued"));
+        jobs.queue(0).send("sent").subscribe();
+        jobs.until(() -> jobs.runs.size() == 2);
+        jobs.work(Duration.ZERO, 0);
+        jobs.cluster.crash(1);
+        return jobs.cluster.time();
+    }
+}
