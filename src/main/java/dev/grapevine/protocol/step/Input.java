@@ -281,7 +281,9 @@ public sealed interface Input {
             /** This member has all writes that the other replicas had at the request. */
             CAUGHT_UP,
             /** Both sides have all writes that either had at the request. */
-            CONVERGED
+            CONVERGED,
+            /** Every responsive peer has all that this member had at the request, or the limit has passed. It never fails. */
+            VISIBLE
         }
     }
 

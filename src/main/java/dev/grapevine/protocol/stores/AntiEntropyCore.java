@@ -147,6 +147,11 @@ public final class AntiEntropyCore {
         return active;
     }
 
+    /** Sets which peers have a healthy link, so that {@link Input.Confirm.What#VISIBLE} waits for them. */
+    public void setHealthCheck(Predicate<Origin> isHealthy) {
+        confirmations.responsive.setHealthCheck(isHealthy);
+    }
+
     /** Prepares any frame for sending: its causal contexts are compressed if the peer can restore them. */
     public Effect.Send compress(Effect.Send send, Time now) {
         return send.frame() instanceof AntiEntropyFrame frame

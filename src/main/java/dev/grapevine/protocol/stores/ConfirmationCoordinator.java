@@ -59,6 +59,8 @@ final class ConfirmationCoordinator {
 
     private record Slot(String store, Bytes key) {}
 
+    final ResponsivePeers responsive = new ResponsivePeers();
+
     private final StoreRegistry stores;
     private final Collection<Origin> links;
     private final VoterTracker recovery;
@@ -91,8 +93,8 @@ final class ConfirmationCoordinator {
     void begin(
             Confirm wanted, @Nullable Bytes key, @Nullable Runnable write, Set<Origin> members, Time now, Effects out) {
         // Only jobs and leases confirm earlier writes, and their stores have no twin.
-        boolean isOfMap =
-                key != null || wanted.what() == Confirm.What.CAUGHT_UP || wanted.what() == Confirm.What.CONVERGED;
+        boolean isOfMap = key != null
+                || (wanted.what() != Confirm.What.WRITTEN && wanted.what() != Confirm.What.WRITTEN_THEN_READ);
         String twin = isOfMap ? stores.twin(wanted.store()) : null;
         List<String> names = twin == null ? List.of(wanted.store()) : List.of(wanted.store(), twin);
         PendingCall call = new PendingCall(wanted, names, now.nanos(), lastQuery, key);
@@ -103,6 +105,10 @@ final class ConfirmationCoordinator {
                     .add(call);
         } else if (wanted.what() != Confirm.What.CAUGHT_UP) {
             call.requireState(stores);
+        }
+        if (wanted.what() == Confirm.What.VISIBLE) {
+            call.ordered = true; // it has no read phase
+            ask(call, now, out); // even if no peer is awaited, since a prompt answer makes one responsive again
         }
         if (!advance(call, members, now, out)) {
             checkedAt = calls.isEmpty() ? now.nanos() : checkedAt;
@@ -192,8 +198,12 @@ final class ConfirmationCoordinator {
             return;
         }
         Place place = new Place(from, answer.store());
-        inFlight.computeIfPresent(place, (same, query) -> query.number <= answer.number() ? null : query);
         DotSet there = DotSet.of(answer.context());
+        Query query = inFlight.get(place);
+        if (query != null && query.number <= answer.number()) {
+            inFlight.remove(place);
+            responsive.answeredPromptly(place, there); // or the query would have expired
+        }
         boolean reading = false;
         for (PendingCall call : calls) {
             if (answer.number() > call.lastEarlierQuery && call.stores.contains(answer.store())) {
@@ -227,6 +237,9 @@ final class ConfirmationCoordinator {
 
     /** Returns whether the call has ended. */
     private boolean advance(PendingCall call, Set<Origin> present, Time now, Effects out) {
+        if (call.wanted.what() == Confirm.What.VISIBLE) {
+            return advanceVisible(call, present, now, out);
+        }
         call.useCensus(recovery.censusHash(), lastQuery);
         long elapsed = now.nanos() - call.startedAt;
         boolean isAmongLeavers = recovery.isAmongLeavers(call.wanted, present);
@@ -272,6 +285,23 @@ final class ConfirmationCoordinator {
             out.add(new Effect.Confirmed(call.wanted.id(), verdict, by, needed));
         }
         return verdict != null;
+    }
+
+    private boolean advanceVisible(PendingCall call, Set<Origin> present, Time now, Effects out) {
+        boolean isLate = now.nanos() - call.startedAt >= call.wanted.limit();
+        for (Origin peer : links) {
+            for (String store : call.stores) {
+                Place place = new Place(peer, store);
+                if (!call.at(place).stored && present.contains(peer) && responsive.contains(peer, now)) {
+                    if (!isLate) {
+                        return false;
+                    }
+                    responsive.missed(place, Objects.requireNonNull(call.required.get(store)), now);
+                }
+            }
+        }
+        out.add(new Effect.Confirmed(call.wanted.id(), Verdict.DONE, Set.of(), 0));
+        return true;
     }
 
     /**
@@ -342,6 +372,7 @@ final class ConfirmationCoordinator {
     }
 
     void linkDown(Origin peer) {
+        responsive.linkDown(peer);
         inFlight.keySet().removeIf(place -> place.peer().equals(peer));
         held.removeIf(answer -> answer.send.to().equals(peer));
     }

@@ -159,7 +159,7 @@ public final class ConfirmationTracker {
                 .collect(Collectors.joining(", "));
         String summary =
                 switch (call.condition) {
-                    case WRITTEN, WRITTEN_THEN_READ ->
+                    case WRITTEN, WRITTEN_THEN_READ, VISIBLE ->
                         "The write to map '" + call.store
                                 + "' was applied locally and will replicate, but was not confirmed";
                     case CAUGHT_UP -> "Map '" + call.store + "' did not catch up";

@@ -1,0 +1,49 @@
+package dev.grapevine.protocol.stores;
+
+import dev.grapevine.crdt.DotSet;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.PendingCall.Place;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * Decides which peers a write waits for, so that it is visible on them. Link health notices a frozen peer only after
+ * a second or more, and never notices one whose disk hangs. So a peer that has let a wait run out is skipped too.
+ */
+final class ResponsivePeers {
+
+    /** How long a peer is skipped after a miss, unless it catches up earlier. */
+    static final long SKIP_NANOS = 3_000_000_000L;
+
+    private record Miss(String store, DotSet required, long at) {}
+
+    private final Map<Origin, Miss> misses = new HashMap<>();
+    private Predicate<Origin> isHealthy = peer -> true;
+
+    void setHealthCheck(Predicate<Origin> check) {
+        isHealthy = check;
+    }
+
+    boolean contains(Origin peer, Time now) {
+        Miss miss = misses.get(peer);
+        return isHealthy.test(peer) && (miss == null || now.nanos() - miss.at >= SKIP_NANOS);
+    }
+
+    /** Records that a peer has not applied some operations in time. */
+    void missed(Place place, DotSet required, Time now) {
+        misses.put(place.peer(), new Miss(place.store(), required, now.nanos()));
+    }
+
+    /** Records the operations that a peer has reported without delay. */
+    void answeredPromptly(Place place, DotSet there) {
+        misses.computeIfPresent(
+                place.peer(),
+                (peer, miss) -> miss.store.equals(place.store()) && there.containsAll(miss.required) ? null : miss);
+    }
+
+    void linkDown(Origin peer) {
+        misses.remove(peer);
+    }
+}
