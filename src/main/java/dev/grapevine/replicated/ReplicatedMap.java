@@ -20,6 +20,9 @@ import reactor.core.publisher.Mono;
  * <p>Among concurrent writes of a key, the latest by hybrid logical clock (HLC) wins. A removal deletes only the writes
  * that the removing member had observed, so a concurrent write survives. Removed entries are never resurrected.
  *
+ * <p>Once the node is bound, the writes of a key that one thread subscribes to take effect in that order, even if it
+ * does not wait for them. Only {@link #putAll(Flux)} is exempt.
+ *
  * <p>A map does not need to be closed, and an empty, unused map costs almost nothing. See {@code docs/guide/maps.md}.
  *
  * <p>Applications should not implement this interface: later releases may add methods to it.
@@ -41,7 +44,8 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * Returns the local value of a key without blocking.
      *
      * @param key the key
-     * @return the value, or null if there is none
+     * @return the value, or null if there is none. Without {@link #withStrictReads()}, also null if the codec cannot
+     *     decode it
      */
     @Nullable V get(K key);
 
@@ -127,6 +131,22 @@ public interface ReplicatedMap<K, V> extends Replicated {
     }
 
     /**
+     * Writes a key unless it has a value, even one that the codec cannot decode. <b>This is atomic on this member
+     * only</b>: members that call it concurrently can all succeed, and one of their writes wins. Use a lease for mutual
+     * exclusion.
+     *
+     * <p>On a joining node, the call waits for the initial sync, like {@link #remove(Object)}.
+     *
+     * @param key the key
+     * @param value the value
+     * @return a {@code Mono} that writes on subscription, once the node is bound, and emits whether it has written. It
+     *     fails like {@link #put(Object, Object)}
+     */
+    default Mono<Boolean> putIfAbsent(K key, V value) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support putIfAbsent");
+    }
+
+    /**
      * Restarts an entry's time to live, using the entry's own duration. A concurrent removal or write of the key wins.
      *
      * @param key the key
@@ -173,11 +193,11 @@ public interface ReplicatedMap<K, V> extends Replicated {
      *
      * @param key the key
      * @param change receives the current value, or null, and returns the new value, or null to remove the key. It is
-     *     retried if the key changes in the meantime. It must not wait for another update of this map, because updates
-     *     are serialized
+     *     retried if the key changes in the meantime. The updates of a key run one at a time, and those of
+     *     different keys concurrently. An update of the same key that the function subscribes to fails immediately
      * @return a {@code Mono} that updates the key on subscription, once the node is bound, and emits the new value, if
      *     any. It fails like {@link #put(Object, Object)}, with any exception that the function throws, and with
-     *     {@link IllegalStateException} if the codec cannot decode the current value
+     *     {@link UnreadableEntryException} if the codec cannot decode the current value
      */
     default Mono<V> update(K key, Function<@Nullable V, @Nullable V> change) {
         throw new UnsupportedOperationException(getClass().getName() + " does not support update");
@@ -255,6 +275,35 @@ public interface ReplicatedMap<K, V> extends Replicated {
     }
 
     /**
+     * Returns a view of this map whose writes complete when the other healthy members have applied them, so that a
+     * client reads its own write on any of them. This adds a round trip to each call, however many keys it writes.
+     *
+     * <p>The wait ends after about 250 ms, which is not an error. A member that has let it run out is not waited for
+     * until it has caught up, or for 3 s, and neither is one whose link is not
+     * {@linkplain dev.grapevine.membership.LinkState#HEALTHY healthy}. In partial-view mode, only this member's
+     * neighbours are waited for. To fail instead, use {@link #put(Object, Object, Replicas, Duration)}.
+     *
+     * @return a view of the same map, which keeps the other options of this one
+     */
+    default ReplicatedMap<K, V> withReadYourWrites() {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support withReadYourWrites");
+    }
+
+    /**
+     * Returns a view of this map that never treats a value as absent because the codec cannot decode it, as happens
+     * when a newer version of the application has written it.
+     *
+     * <p>{@link #get}, {@link #siblings}, {@link #snapshot} and {@link #startingWith} throw
+     * {@link UnreadableEntryException} for such a value. {@link #changes()} and {@link #watch()} skip it and continue,
+     * instead of reporting a removal. Entries whose keys cannot be decoded are skipped, as in any view.
+     *
+     * @return a view of the same map, which keeps the other options of this one
+     */
+    default ReplicatedMap<K, V> withStrictReads() {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support withStrictReads");
+    }
+
+    /**
      * Emits each existing entry and then every change.
      *
      * <p>Changes are conflated by key: a slow subscriber may miss intermediate changes, but never the latest one.
@@ -262,7 +311,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      *
      * @return an independent stream per subscriber. Subscribers are called on a delivery thread, where they may block.
      *     Entries that the codec cannot decode are skipped and counted; a key whose value becomes undecodable is
-     *     reported as removed. The stream completes when the node stops
+     *     reported as removed, except {@link #withStrictReads()}. The stream completes when the node stops
      */
     Flux<MapChange<K, V>> changes();
 

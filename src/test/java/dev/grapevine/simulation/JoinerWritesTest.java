@@ -162,6 +162,29 @@ class JoinerWritesTest {
     }
 
     @Test
+    void aWriteThatFollowsAnUpdateFromBeforeTheBindDoesNotDeadlockTheStart() {
+        map(joiner).update("c", value -> value + "!").subscribe();
+        completes(
+                1,
+                map(joiner)
+                        .withReadYourWrites()
+                        .put("c", "early")
+                        .then(map(joiner).putAll(Map.of("c", "bulk"))));
+        completes(2000, joiner.bind().then(map(joiner).put("c", "last")).then(joiner.join()));
+
+        assertThat(map(first).get("c")).isEqualTo("last");
+    }
+
+    @Test
+    void putIfAbsentSeesTheClustersValues() {
+        completes(1, joiner.start());
+        completes(
+                2000, Mono.when(map(joiner).putIfAbsent("a", "new"), map(joiner).putIfAbsent("d", "4")));
+
+        assertThat(map(first).snapshot()).isEqualTo(Map.of("a", "1", "b", "2", "c", "3", "d", "4"));
+    }
+
+    @Test
     void aResetBetweenBindAndJoinActsOnTheClustersValue() {
         completes(100, first.counter("n").add(5));
         completes(2000, joiner.bind().then(joiner.counter("n").reset()).then(joiner.join()));

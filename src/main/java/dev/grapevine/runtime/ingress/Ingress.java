@@ -318,9 +318,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
 
     @Override
     public Mono<Void> updateUnsynced(String store, int length, Input.Update.Decision decision) {
-        return barrier.requiresSync()
-                ? writeCalls.track(length, () -> submitUnsynced(PendingWrite.of(store, length, decision)))
-                : update(store, length, decision);
+        return submitUntracked(PendingWrite.of(store, length, decision), !barrier.requiresSync());
     }
 
     @Override
@@ -333,7 +331,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
 
     @Override
     public Mono<Void> maintain(String store, Input.Update.Decision decision) {
-        return submitUnsynced(PendingWrite.of(store, 0, decision));
+        return submitUntracked(PendingWrite.of(store, 0, decision), false);
     }
 
     @Override
@@ -348,10 +346,10 @@ public final class Ingress implements PublishIngress, WriteIngress {
                 : writeCalls.track(write.length(), () -> writeQueue().submit(write, true)));
     }
 
-    private Mono<Void> submitUnsynced(PendingWrite write) {
+    private Mono<Void> submitUntracked(PendingWrite write, boolean awaitsStorage) {
         return isBound()
-                ? Mono.defer(() -> writeQueue().submit(write, false))
-                : whenOpen(open -> open.writes.submit(write, false));
+                ? Mono.defer(() -> writeQueue().submit(write, awaitsStorage))
+                : whenOpen(open -> open.writes.submit(write, awaitsStorage));
     }
 
     /** Returns the queue of a node that is known to be bound or stopped, and throws in the latter case. */

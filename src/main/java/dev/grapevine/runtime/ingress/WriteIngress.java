@@ -61,7 +61,7 @@ public interface WriteIngress {
         return write.get();
     }
 
-    /** Like {@link #update} on a bound node, but leaves the wait for a sync to {@link #synced}. */
+    /** Like {@link #update} on a bound node, but leaves the wait for a sync to {@link #synced}, and the in-flight limit to the caller. */
     default Mono<Void> updateUnsynced(String store, int length, Input.Update.Decision decision) {
         return update(store, length, decision);
     }

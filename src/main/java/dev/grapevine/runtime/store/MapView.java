@@ -15,6 +15,7 @@ import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.replicated.UnreadableEntryException;
 import dev.grapevine.runtime.ingress.PendingWrite;
 import dev.grapevine.runtime.ingress.WriteIngress;
 import dev.grapevine.runtime.ingress.WriteScope;
@@ -22,12 +23,16 @@ import dev.grapevine.runtime.support.ValueEncoder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -57,6 +62,14 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         }
     }
 
+    /** The options that are views, because {@link MapOptions} is a record and cannot gain components. */
+    private enum Mode {
+        READ_YOUR_WRITES,
+        STRICT_READS
+    }
+
+    private static final Duration VISIBILITY_TIMEOUT = Duration.ofMillis(250);
+
     private final StoreType type;
     private final StoreContext store;
     private final Codec<K> keys;
@@ -70,10 +83,11 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     private final ValueDecoder<V> decoder;
     private final MapQuota quota;
     private final GrowthGuard growth;
-    private final SerialQueue updates;
+    private final Set<Mode> modes;
+    private final WriteSequencer sequencer;
 
     public MapView(StoreType type, StoreContext store, Codec<K> keys, Codec<V> content, MapOptions<V> options) {
-        this(type, store, keys, content, options, new SerialQueue());
+        this(type, store, keys, content, options, Set.of(), new WriteSequencer());
     }
 
     private MapView(
@@ -82,7 +96,8 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             Codec<K> keys,
             Codec<V> content,
             MapOptions<V> options,
-            SerialQueue updates) {
+            Set<Mode> modes,
+            WriteSequencer sequencer) {
         this.type = type;
         this.store = store;
         this.keys = keys;
@@ -93,7 +108,8 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         this.decoder = new ValueDecoder<>(name(), values, options.conflicts(), store.observer(), store.failures());
         this.quota = new MapQuota(name(), options.maxEntries(), options.maxBytes());
         this.growth = new GrowthGuard(name(), type, store.budget());
-        this.updates = updates;
+        this.modes = modes;
+        this.sequencer = sequencer;
     }
 
     private Codec<V> typedCodec(@Nullable Duration timeToLive) {
@@ -106,7 +122,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     /** Returns a handle of the same map with other options. They apply only to that handle, on this member. */
     public MapView<K, V> with(MapOptions<V> other) {
-        return other.equals(options) ? this : new MapView<>(type, store, keys, content, other, updates);
+        return other.equals(options) ? this : new MapView<>(type, store, keys, content, other, modes, sequencer);
     }
 
     @Override
@@ -130,7 +146,20 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     @Override
     public @Nullable V get(K key) {
         Siblings siblings = lookup(encodeKey(key));
-        return siblings == null ? null : decoder.visibleValue(siblings);
+        return siblings == null ? null : decoder.visibleValue(siblings, onUnreadable(key));
+    }
+
+    private Consumer<Throwable> onUnreadable(K key) {
+        if (!modes.contains(Mode.STRICT_READS)) {
+            return ValueDecoder.LENIENT;
+        }
+        return cause -> {
+            throw new UnreadableEntryException(
+                    "A value of map '" + name() + "' cannot be decoded as " + content.name()
+                            + ". A newer version of the application may have written it",
+                    key,
+                    cause);
+        };
     }
 
     private @Nullable Siblings lookup(Bytes key) {
@@ -163,7 +192,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     @Override
     public List<V> siblings(K key) {
         Siblings siblings = lookup(encodeKey(key));
-        return siblings == null ? List.of() : decoder.all(siblings);
+        return siblings == null ? List.of() : decoder.all(siblings, onUnreadable(key));
     }
 
     @Override
@@ -186,7 +215,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             }
             K key = decoder.decode(keys, entry.getKey());
             Siblings siblings = unexpired(entry.getValue());
-            V value = siblings == null ? null : decoder.visibleValue(siblings);
+            V value = key == null || siblings == null ? null : decoder.visibleValue(siblings, onUnreadable(key));
             if (key != null && value != null) {
                 result.put(key, value);
             }
@@ -208,15 +237,28 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     }
 
     @Override
+    public Mono<Boolean> putIfAbsent(K key, V value) {
+        return visible(Mono.defer(() -> {
+            Bytes encoded = encodeKey(key);
+            Input.Write write = write(encoded, encode(values, value));
+            checkStoreLimit();
+            return decideAndGet(encoded, PendingWrite.of(write).length(), (entries, written) -> {
+                boolean isAbsent = unexpired(entries.get(encoded)) == null;
+                written.accept(isAbsent);
+                return isAbsent ? withinBudget(entries, resolve(entries, write)) : List.of();
+            });
+        }));
+    }
+
+    @Override
     public Mono<Void> putAll(Flux<? extends Map.Entry<? extends K, ? extends V>> entries) {
         // The source may block, so it is subscribed to after its turn.
-        return Mono.defer(() -> inTurn(null, 0, false, Mono::empty)).then(writeAll(entries));
+        return visible(Mono.defer(() -> afterSync(null, 0, false, Mono::empty)).then(writeAll(entries)));
     }
 
     @Override
     public Mono<Void> putAll(Map<? extends K, ? extends V> entries) {
-        Mono<Void> writes = writeAll(Flux.fromIterable(entries.entrySet()));
-        return Mono.defer(() -> inTurn(null, 0, false, () -> writes));
+        return bulk(entries.keySet(), false, writeAll(Flux.fromIterable(entries.entrySet())));
     }
 
     private Mono<Void> writeAll(Flux<? extends Map.Entry<? extends K, ? extends V>> entries) {
@@ -226,11 +268,50 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     @Override
     public Mono<Void> removeAll(Collection<? extends K> keys) {
         Flux<PendingWrite> removals = Flux.fromIterable(keys).map(key -> pending(write(encodeKey(key), null)));
-        return Mono.defer(() -> inTurn(null, 0, true, () -> store.ingress().writeAll(removals)));
+        return bulk(keys, true, store.ingress().writeAll(removals));
+    }
+
+    private Mono<Void> bulk(Collection<? extends K> keys, boolean needsState, Mono<Void> writes) {
+        Mono<Void> call = Mono.defer(() -> afterSync(null, 0, needsState, () -> writes));
+        return visible(Mono.defer(() -> {
+            if (!store.ingress().isBound()) {
+                return call;
+            }
+            Set<Bytes> encoded = new HashSet<>();
+            try {
+                keys.forEach(key -> encoded.add(encodeKey(key)));
+            } catch (RuntimeException invalid) {
+                // The call fails when it reaches this key, after writing the earlier ones.
+            }
+            if (encoded.stream().anyMatch(sequencer::isPending)) {
+                joinEarly();
+            }
+            return sequencer.writeAll(encoded, call);
+        }));
+    }
+
+    /** Starts a write after the caller's earlier ones. Before the bind it cannot wait: its caller may start the node. */
+    private Mono<Void> inTurn(@Nullable Bytes key, int length, boolean needsState, Supplier<Mono<Void>> write) {
+        if (key == null || !sequencer.isPending(key) || !store.ingress().isBound()) {
+            return afterSync(key, length, needsState, write);
+        }
+        joinEarly(); // an update from before the bind waits for the join
+        return sequencer.write(key, length, Mono.defer(() -> afterSync(key, length, needsState, write)));
+    }
+
+    /** Extends a write until the other healthy members have applied it, if this handle asks for that. */
+    private <T> Mono<T> visible(Mono<T> write) {
+        if (!modes.contains(Mode.READ_YOUR_WRITES)) {
+            return write;
+        }
+        // The wait fails only before the bind or after a stop, neither of which undoes the write.
+        Mono<Void> wait = Mono.defer(() -> await(Replicas.to(1), VISIBILITY_TIMEOUT, What.VISIBLE))
+                .onErrorComplete(IllegalStateException.class);
+        return write.singleOptional().flatMap(result -> wait.then(Mono.justOrEmpty(result)));
     }
 
     /** See {@link WriteIngress#inTurn}. */
-    private Mono<Void> inTurn(@Nullable Bytes key, int length, boolean needsState, Supplier<Mono<Void>> write) {
+    private Mono<Void> afterSync(@Nullable Bytes key, int length, boolean needsState, Supplier<Mono<Void>> write) {
         return store.ingress().inTurn(new WriteScope(store.name(), key, length, needsState && awaitsSync()), write);
     }
 
@@ -253,22 +334,22 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     }
 
     private Mono<Void> put(K key, V value, Codec<V> codec) {
-        return Mono.defer(() -> submit(checked(encodeKey(key), encode(codec, value))));
+        return visible(Mono.defer(() -> submit(checked(encodeKey(key), encode(codec, value)))));
     }
 
     @Override
     public Mono<Void> remove(K key) {
-        return Mono.defer(() -> submit(checked(encodeKey(key), null)));
+        return visible(Mono.defer(() -> submit(checked(encodeKey(key), null))));
     }
 
     @Override
     public Mono<Void> put(K key, V value, Replicas replicas, Duration timeout) {
-        return Mono.defer(() -> confirm(prepare(key, value), replicas, timeout));
+        return visible(Mono.defer(() -> confirm(prepare(key, value), replicas, timeout)));
     }
 
     @Override
     public Mono<Boolean> touch(K key) {
-        return Mono.defer(() -> {
+        return visible(Mono.defer(() -> {
             checkExpiring();
             Bytes encoded = encodeKey(key);
             return decideAndGet(encoded, encoded.length(), (entries, found) -> {
@@ -276,7 +357,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
                 found.accept(siblings != null);
                 return siblings == null ? List.of() : withinBudget(entries, renewals(encoded, siblings));
             });
-        });
+        }));
     }
 
     private List<Input.Write> renewals(Bytes key, Siblings siblings) {
@@ -400,36 +481,58 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     @Override
     public Mono<Void> remove(K key, Replicas replicas, Duration timeout) {
-        return Mono.defer(() -> confirm(checked(encodeKey(key), null), replicas, timeout));
+        return visible(Mono.defer(() -> confirm(checked(encodeKey(key), null), replicas, timeout)));
     }
 
     @Override
     public Mono<V> update(K key, Function<@Nullable V, @Nullable V> change) {
-        return Mono.defer(() -> {
+        return visible(Mono.defer(() -> {
             Bytes encoded = encodeKey(key);
-            Mono<V> attempt = Mono.defer(() -> attempt(encoded, change));
-            Retry retry = Retry.indefinitely().filter(KeyChangedException.class::isInstance);
-            Mono<Void> ready = Mono.defer(
-                    () -> awaitsSync() ? store.ingress().inTurn(WriteScope.READ, Mono::empty) : Mono.empty());
+            Mono<Void> ready = Mono.defer(() -> {
+                joinEarly();
+                return afterSync(encoded, 0, true, Mono::empty);
+            });
             joinEarly(); // also ahead of the queue, where an update from before the bind waits for the join
-            // The sync is awaited outside the queue, so that concurrent updates share it.
-            return updates.enqueue(store.ingress()
+            // The disk is awaited outside the queue, so that concurrent updates share a sync.
+            return sequencer
+                    .update(name(), encoded, change, function -> store.ingress()
                             .bound()
-                            .then(ready.doFirst(this::joinEarly))
-                            .then(attempt.retryWhen(retry)))
+                            .then(ready)
+                            .then(attempts(key, encoded, function)))
                     .singleOptional()
                     .flatMap(result -> store.ingress().synced(store.name()).then(Mono.justOrEmpty(result)));
-        });
+        }));
     }
 
-    private Mono<V> attempt(Bytes key, Function<@Nullable V, @Nullable V> change) {
-        Siblings siblings = store.view().entries().get(key);
+    private Mono<V> attempts(K key, Bytes encoded, Function<@Nullable V, @Nullable V> change) {
+        AtomicBoolean isRetry = new AtomicBoolean();
+        return Mono.defer(() -> {
+                    Siblings siblings = entries().get(encoded);
+                    boolean isFirst = !isRetry.getAndSet(true);
+                    try {
+                        return attempt(key, encoded, siblings, change);
+                    } catch (RuntimeException failure) {
+                        // The first read can precede the caller's earlier writes, so it must be validated too.
+                        Mono<Void> validated = Mono.defer(() ->
+                                isFirst ? compareAndSet(encoded, siblings, 0, entries -> List.of()) : Mono.empty());
+                        return validated
+                                .onErrorComplete(error -> !(error instanceof KeyChangedException))
+                                .then(Mono.error(failure));
+                    }
+                })
+                .retryWhen(Retry.indefinitely().filter(KeyChangedException.class::isInstance));
+    }
+
+    private Mono<V> attempt(
+            K userKey, Bytes key, @Nullable Siblings siblings, Function<@Nullable V, @Nullable V> change) {
         Siblings unexpired = unexpired(siblings);
-        V current = unexpired == null ? null : decoder.visibleValue(unexpired);
+        V current = unexpired == null ? null : decoder.visibleValue(unexpired, onUnreadable(userKey));
         if (unexpired != null && current == null) {
-            throw new IllegalStateException(
+            throw new UnreadableEntryException(
                     "Cannot update map '" + name() + "': the current value cannot be decoded as " + content.name()
-                            + " and was left unchanged. Use put(key, value) to replace it");
+                            + " and was left unchanged. Use put(key, value) to replace it",
+                    userKey,
+                    null);
         }
 
         Siblings expiring = type == StoreType.EXPIRING_MAP ? unexpired : null;
@@ -439,10 +542,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         V next = applyChange(current, change);
         Bytes value = next == null ? null : encode(codec, next);
         Input.Write write = checked(key, value);
-        ConditionalWrite conditional = conditionalWrite(key, entries -> {
-            if (!hasSameWrites(entries.get(key), siblings)) {
-                throw new KeyChangedException();
-            }
+        Mono<Void> written = compareAndSet(key, siblings, PendingWrite.of(write).length(), entries -> {
             if (siblings == null && value == null && !store.isReady().getAsBoolean()) {
                 return List.of(); // as a removal, it would be repeated on a value that the function has not seen
             }
@@ -458,15 +558,29 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
                             ? renewals(key, only)
                             : resolve(entries, write));
         });
+        return written.then(Mono.justOrEmpty(next));
+    }
+
+    /** Applies a decision if the key still holds the expected writes, and fails with {@link KeyChangedException} if not. */
+    private Mono<Void> compareAndSet(
+            Bytes key,
+            @Nullable Siblings expected,
+            int length,
+            Function<SortedTree<Siblings>, List<Input.Write>> decision) {
+        ConditionalWrite conditional = conditionalWrite(key, entries -> {
+            if (!hasSameWrites(entries.get(key), expected)) {
+                throw new KeyChangedException();
+            }
+            return decision.apply(entries);
+        });
         return store.ingress()
-                .updateUnsynced(store.name(), key.length() + (value == null ? 0 : value.length()), conditional)
-                .then(Mono.fromRunnable(conditional::throwIfFailed))
-                .then(Mono.justOrEmpty(next));
+                .updateUnsynced(store.name(), length, conditional)
+                .then(Mono.fromRunnable(conditional::throwIfFailed));
     }
 
     /**
      * Applies the user's function and wraps the errors that Reactor rethrows as fatal, as {@link ValueEncoder} does.
-     * Otherwise this update and all later ones would never complete.
+     * Otherwise this update and the later ones of its key would never complete.
      */
     private @Nullable V applyChange(@Nullable V current, Function<@Nullable V, @Nullable V> change) {
         try {
@@ -548,19 +662,37 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     @Override
     public Mono<Void> caughtUp(Replicas replicas, Duration timeout) {
-        return Mono.defer(() -> store.ingress()
-                .onEventLoop(store.confirmations().await(store.name(), replicas, timeout, What.CAUGHT_UP)));
+        return Mono.defer(() -> await(replicas, timeout, What.CAUGHT_UP));
     }
 
     @Override
     public Mono<Void> awaitConverged(Duration timeout) {
-        return Mono.defer(() -> store.ingress()
-                .onEventLoop(store.confirmations().await(store.name(), Replicas.all(), timeout, What.CONVERGED)));
+        return Mono.defer(() -> await(Replicas.all(), timeout, What.CONVERGED));
+    }
+
+    private Mono<Void> await(Replicas replicas, Duration timeout, What condition) {
+        return store.ingress().onEventLoop(store.confirmations().await(store.name(), replicas, timeout, condition));
     }
 
     @Override
     public ReplicatedMap<K, V> majorityOnly() {
-        return new MapView<>(type, store.majorityOnly(), keys, content, options, updates);
+        return new MapView<>(type, store.majorityOnly(), keys, content, options, modes, sequencer);
+    }
+
+    @Override
+    public ReplicatedMap<K, V> withReadYourWrites() {
+        return with(Mode.READ_YOUR_WRITES);
+    }
+
+    @Override
+    public ReplicatedMap<K, V> withStrictReads() {
+        return with(Mode.STRICT_READS);
+    }
+
+    private MapView<K, V> with(Mode mode) {
+        Set<Mode> more = EnumSet.of(mode);
+        more.addAll(modes);
+        return new MapView<>(type, store, keys, content, options, more, sequencer);
     }
 
     @Override
@@ -611,12 +743,19 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     private @Nullable MapChange<K, V> read(StoreView.Change change) {
         K key = decoder.decode(keys, change.key());
+        if (key == null) {
+            return null;
+        }
         Siblings siblings = change.siblings();
-        V value = siblings == null ? null : decoder.visibleValue(siblings);
-        // A known key with an undecodable value is emitted as removed.
-        return key != null && (value != null || !change.isNew())
-                ? new MapChange<>(key, value, change.writer(), otherSiblings(siblings))
-                : null;
+        try {
+            V value = siblings == null ? null : decoder.visibleValue(siblings, onUnreadable(key));
+            // Without strict reads, a known key with an undecodable value is emitted as removed.
+            return value != null || !change.isNew()
+                    ? new MapChange<>(key, value, change.writer(), otherSiblings(siblings))
+                    : null;
+        } catch (UnreadableEntryException skipped) {
+            return null; // it was counted and logged, and an error would end the stream for all other keys
+        }
     }
 
     private List<V> otherSiblings(@Nullable Siblings siblings) {

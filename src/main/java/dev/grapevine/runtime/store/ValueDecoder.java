@@ -12,8 +12,10 @@ import dev.grapevine.runtime.support.DecodingErrors;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BinaryOperator;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,16 +35,23 @@ record ValueDecoder<V>(
 
     private static final Logger log = LoggerFactory.getLogger(ValueDecoder.class);
 
+    /** Treats a value that cannot be decoded as absent. */
+    static final Consumer<Throwable> LENIENT = error -> {};
+
     /** Returns the value of a key after conflict resolution, or null if it cannot be decoded. */
     @Nullable V visibleValue(Siblings siblings) {
-        BinaryOperator<V> merge = conflicts.merge();
-        return merge == null || siblings instanceof Sibling
-                ? decode(values, siblings.winner().value())
-                : merged(siblings, merge);
+        return visibleValue(siblings, LENIENT);
     }
 
-    private @Nullable V merged(Siblings siblings, BinaryOperator<V> merge) {
-        List<V> all = all(siblings);
+    /** Like {@link #visibleValue(Siblings)}, and passes each decoding failure to a callback, which may throw. */
+    @Nullable V visibleValue(Siblings siblings, Consumer<Throwable> onFailure) {
+        BinaryOperator<V> merge = conflicts.merge();
+        return merge == null || siblings instanceof Sibling
+                ? decode(values, siblings.winner().value(), onFailure)
+                : merged(all(siblings, onFailure), merge);
+    }
+
+    private @Nullable V merged(List<V> all, BinaryOperator<V> merge) {
         if (all.isEmpty()) {
             return null;
         }
@@ -89,9 +98,13 @@ record ValueDecoder<V>(
 
     /** Returns all decodable values of a key, the latest first. */
     List<V> all(Siblings siblings) {
+        return all(siblings, LENIENT);
+    }
+
+    List<V> all(Siblings siblings, Consumer<Throwable> onFailure) {
         List<V> all = new ArrayList<>(siblings.all().size());
         for (Sibling sibling : siblings.latestFirst()) {
-            V value = decode(values, sibling.value());
+            V value = decode(values, sibling.value(), onFailure);
             if (value != null) {
                 all.add(value);
             }
@@ -101,13 +114,18 @@ record ValueDecoder<V>(
 
     /** Decodes a key or value, or returns null if that fails. */
     <T> @Nullable T decode(Codec<T> codec, Bytes bytes) {
+        return decode(codec, bytes, LENIENT);
+    }
+
+    private <T> @Nullable T decode(Codec<T> codec, Bytes bytes, Consumer<Throwable> onFailure) {
         try {
-            return codec.decode(bytes);
+            return Objects.requireNonNull(codec.decode(bytes), "The codec returned null");
         } catch (Throwable error) {
             DecodingErrors.throwIfOutOfMemory(error);
             reportFailure(
                     RejectReason.UNDECODABLE,
                     "An entry of '" + name + "' could not be read as " + codec.name() + ": " + error);
+            onFailure.accept(error);
             return null;
         }
     }

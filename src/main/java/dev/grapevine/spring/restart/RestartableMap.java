@@ -57,6 +57,16 @@ final class RestartableMap<K, V> extends RestartableType<ReplicatedMap<K, V>> im
     }
 
     @Override
+    public ReplicatedMap<K, V> withReadYourWrites() {
+        return new RestartableMap<>(type.then(ReplicatedMap::withReadYourWrites));
+    }
+
+    @Override
+    public ReplicatedMap<K, V> withStrictReads() {
+        return new RestartableMap<>(type.then(ReplicatedMap::withStrictReads));
+    }
+
+    @Override
     public Flux<MapChange<K, V>> changes() {
         return type.stream(ReplicatedMap::changes);
     }
@@ -109,6 +119,11 @@ final class RestartableMap<K, V> extends RestartableType<ReplicatedMap<K, V>> im
     @Override
     public Mono<V> update(K key, Function<@Nullable V, @Nullable V> change) {
         return type.get().update(key, change);
+    }
+
+    @Override
+    public Mono<Boolean> putIfAbsent(K key, V value) {
+        return type.get().putIfAbsent(key, value);
     }
 
     @Override

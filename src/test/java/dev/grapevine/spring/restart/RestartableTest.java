@@ -1,8 +1,10 @@
 package dev.grapevine.spring.restart;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.lease.Leases;
@@ -17,6 +19,7 @@ import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
+import dev.grapevine.replicated.UnreadableEntryException;
 import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Service;
 import dev.grapevine.topic.Start;
@@ -99,6 +102,41 @@ class RestartableTest {
                     .thenCancel()
                     .verify(patience);
             assertThat(pattern.pattern()).isEqualTo("a.*");
+        } finally {
+            bean.stop().block(patience);
+        }
+    }
+
+    @Test
+    void aMapKeepsItsViewsOnTheNextNode() {
+        Duration patience = Duration.ofSeconds(30);
+        RestartableGrapevine bean = new RestartableGrapevine(
+                () -> Grapevine.builder("restartable").bind("127.0.0.1:0").build(), GrapevineTracing.NONE);
+        Codec<Integer> numbers = new Codec<>() {
+            @Override
+            public String name() {
+                return "unreadable";
+            }
+
+            @Override
+            public Bytes encode(Integer value) {
+                return Bytes.EMPTY;
+            }
+
+            @Override
+            public Integer decode(Bytes bytes) {
+                throw new IllegalArgumentException("expected by the test");
+            }
+        };
+        ReplicatedMap<String, Integer> map =
+                bean.map("m", numbers).withStrictReads().withReadYourWrites();
+        bean.start().then(bean.stop()).block(patience);
+        bean.renew();
+        try {
+            assertThat(bean.start().then(map.putIfAbsent("k", 1)).block(patience))
+                    .isTrue();
+
+            assertThatThrownBy(() -> map.get("k")).isInstanceOf(UnreadableEntryException.class);
         } finally {
             bean.stop().block(patience);
         }

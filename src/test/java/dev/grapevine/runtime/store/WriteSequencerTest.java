@@ -2,6 +2,7 @@ package dev.grapevine.runtime.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.bytes.Bytes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,12 +22,15 @@ import reactor.test.publisher.PublisherProbe;
 
 @NullMarked
 @Tag("real-time")
-class SerialQueueTest {
+class WriteSequencerTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(10);
     private static final int MANY = 100_000;
 
-    private final SerialQueue queue = new SerialQueue();
+    private static final Bytes A = Bytes.utf8("a");
+    private static final Bytes B = Bytes.utf8("b");
+
+    private final WriteSequencer sequencer = new WriteSequencer();
     private final Sinks.Empty<Void> gate = Sinks.empty();
     private final RuntimeException failure = new IllegalStateException("stopped");
 
@@ -34,8 +38,8 @@ class SerialQueueTest {
     void theNextCallStartsBeforeTheContinuationRuns() {
         PublisherProbe<Void> next = PublisherProbe.of(Mono.never());
 
-        StepVerifier.create(queue.enqueue(gate.asMono().thenReturn(1)).map(value -> next.wasSubscribed()))
-                .then(() -> queue.enqueue(next.mono()).subscribe())
+        StepVerifier.create(enqueue(gate.asMono().thenReturn(1)).map(value -> next.wasSubscribed()))
+                .then(() -> enqueue(next.mono()).subscribe())
                 .then(next::assertWasNotSubscribed)
                 .then(gate::tryEmitEmpty)
                 .expectNext(true)
@@ -45,26 +49,26 @@ class SerialQueueTest {
 
     @Test
     void manyCallsThatFailImmediatelyAllEndInOrder() {
-        assertAllEndInOrder(i -> queue.<Integer>enqueue(Mono.error(failure)).onErrorReturn(failure::equals, i));
+        assertAllEndInOrder(i -> this.<Integer>enqueue(Mono.error(failure)).onErrorReturn(failure::equals, i));
     }
 
     @Test
     void continuationsOfCallsThatEndImmediatelyCanBlockOnCalls() {
-        assertAllEndInOrder(i -> queue.enqueue(Mono.just(i))
-                .map(value -> queue.enqueue(Mono.just(value)).block(PATIENCE)));
+        assertAllEndInOrder(i ->
+                enqueue(Mono.just(i)).map(value -> enqueue(Mono.just(value)).block(PATIENCE)));
     }
 
     @Test
     void cancelledWaitingCallsNeverRunAndLetNoCallOvertake() {
         PublisherProbe<Void> cancelled = PublisherProbe.empty();
         PublisherProbe<Void> last = PublisherProbe.empty();
-        queue.enqueue(gate.asMono()).subscribe();
+        enqueue(gate.asMono()).subscribe();
         List<Disposable> waiting = new ArrayList<>();
         for (int i = 0; i < MANY; i++) {
-            waiting.add(queue.enqueue(cancelled.mono()).subscribe());
+            waiting.add(enqueue(cancelled.mono()).subscribe());
         }
 
-        StepVerifier.create(queue.enqueue(last.mono()))
+        StepVerifier.create(enqueue(last.mono()))
                 .then(() -> waiting.forEach(Disposable::dispose))
                 .then(last::assertWasNotSubscribed)
                 .then(gate::tryEmitEmpty)
@@ -76,9 +80,9 @@ class SerialQueueTest {
     @Test
     void cancellingTheRunningCallStartsTheNext() {
         PublisherProbe<Void> running = PublisherProbe.of(Mono.never());
-        Disposable first = queue.enqueue(running.mono()).subscribe();
+        Disposable first = enqueue(running.mono()).subscribe();
 
-        StepVerifier.create(queue.enqueue(Mono.fromSupplier(running::wasCancelled)))
+        StepVerifier.create(enqueue(Mono.fromSupplier(running::wasCancelled)))
                 .then(first::dispose)
                 .expectNext(true)
                 .expectComplete()
@@ -87,12 +91,12 @@ class SerialQueueTest {
 
     @Test
     void aFatalErrorOfAContinuationDoesNotAffectOtherCalls() {
-        queue.enqueue(gate.asMono()).subscribe();
-        queue.enqueue(Mono.just(1)).subscribe(value -> {
+        enqueue(gate.asMono()).subscribe();
+        enqueue(Mono.just(1)).subscribe(value -> {
             throw new LinkageError("expected by the test");
         });
 
-        StepVerifier.create(queue.enqueue(Mono.just(2)))
+        StepVerifier.create(enqueue(Mono.just(2)))
                 .then(gate::tryEmitEmpty)
                 .expectNext(2)
                 .expectComplete()
@@ -101,7 +105,7 @@ class SerialQueueTest {
 
     @Test
     void aCallSeesTheContextOfItsCaller() {
-        StepVerifier.create(queue.enqueue(Mono.deferContextual(context -> Mono.just(context.<String>get("k"))))
+        StepVerifier.create(enqueue(Mono.deferContextual(context -> Mono.just(context.<String>get("k"))))
                         .contextWrite(context -> context.put("k", "v")))
                 .expectNext("v")
                 .expectComplete()
@@ -116,21 +120,72 @@ class SerialQueueTest {
                 .doOnNext(count -> running.decrementAndGet());
 
         StepVerifier.create(Flux.range(0, 10_000)
-                        .flatMap(i -> queue.enqueue(call).subscribeOn(Schedulers.parallel()))
+                        .flatMap(i -> enqueue(call).subscribeOn(Schedulers.parallel()))
                         .filter(count -> count == 1))
                 .expectNextCount(10_000)
                 .expectComplete()
                 .verify(PATIENCE);
     }
 
+    @Test
+    void aBulkWriteWaitsForEachOfItsKeysAndHoldsBackOnlyThose() {
+        List<String> started = new ArrayList<>();
+        enqueue(gate.asMono()).subscribe();
+        sequencer
+                .writeAll(List.of(A, B), Mono.fromRunnable(() -> started.add("bulk")))
+                .subscribe();
+        sequencer.write(B, 1, Mono.fromRunnable(() -> started.add("b"))).subscribe();
+        sequencer
+                .write(Bytes.utf8("c"), 1, Mono.fromRunnable(() -> started.add("c")))
+                .subscribe();
+        assertThat(started).containsExactly("c");
+
+        gate.tryEmitEmpty();
+
+        assertThat(started).containsExactly("c", "bulk", "b");
+        assertThat(sequencer.isPending(A) || sequencer.isPending(B)).isFalse();
+    }
+
+    @Test
+    void singleWritesThatHaveWaitedDoNotWaitForEachOthersCompletion() {
+        PublisherProbe<Void> second = PublisherProbe.empty();
+        enqueue(gate.asMono()).subscribe();
+        sequencer.write(A, 1, Mono.never()).subscribe();
+        sequencer.write(A, 1, second.mono()).subscribe();
+
+        gate.tryEmitEmpty();
+
+        second.assertWasSubscribed();
+    }
+
+    @Test
+    void waitingWritesAreLimitedUntilOneIsCancelled() {
+        enqueue(gate.asMono()).subscribe();
+        Disposable large = sequencer.write(A, 64 << 20, Mono.empty()).subscribe();
+
+        StepVerifier.create(sequencer.write(A, 1, Mono.empty()))
+                .expectErrorMessage("In-flight limit of 67108864 bytes of ordered writes of one map exceeded;"
+                        + " wait for earlier calls to complete")
+                .verify(PATIENCE);
+        large.dispose();
+        StepVerifier.create(sequencer.write(A, 1, Mono.empty()))
+                .then(gate::tryEmitEmpty)
+                .expectComplete()
+                .verify(PATIENCE);
+    }
+
+    private <T> Mono<T> enqueue(Mono<T> call) {
+        return Mono.defer(() -> sequencer.<T>update("m", A, value -> value, function -> call));
+    }
+
     private void assertAllEndInOrder(IntFunction<Mono<Integer>> call) {
-        queue.enqueue(gate.asMono()).subscribe();
+        enqueue(gate.asMono()).subscribe();
         List<Integer> ended = new ArrayList<>();
         for (int i = 0; i < MANY; i++) {
             call.apply(i).subscribe(ended::add);
         }
 
-        StepVerifier.create(queue.enqueue(Mono.empty()))
+        StepVerifier.create(enqueue(Mono.empty()))
                 .then(gate::tryEmitEmpty)
                 .expectComplete()
                 .verify(PATIENCE);
