@@ -10,6 +10,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscription;
 import org.springframework.web.context.request.async.AsyncRequestNotUsableException;
+import org.springframework.web.context.request.async.AsyncWebRequest;
+import org.springframework.web.context.request.async.WebAsyncUtils;
 import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.FluxSink;
@@ -76,6 +78,11 @@ final class NonBlockingResponse extends HttpServletResponseWrapper
 
     /** Lets the events flow, once MVC is ready to write them. */
     void start() {
+        // The container may end the request without calling the listener, and MVC notices only with the next event.
+        AsyncWebRequest async = WebAsyncUtils.getAsyncManager(request).getAsyncWebRequest();
+        if (async != null) {
+            async.addCompletionHandler(failed::tryEmitEmpty);
+        }
         onWritePossible();
     }
 
@@ -97,14 +104,17 @@ final class NonBlockingResponse extends HttpServletResponseWrapper
         }
     }
 
-    private synchronized void append(byte[] bytes, int offset, int length) {
+    private synchronized void append(byte[] bytes, int offset, int length) throws IOException {
         pending.write(bytes, offset, length);
         if (output == Output.UNCHANGED) {
             output = Output.SWITCHING;
             isWaiting = true;
-            setHeader("X-Accel-Buffering", "no");
             // On another thread, because the container takes its own lock, and MVC holds one that its callbacks need.
-            request.getAsyncContext().start(this::listen);
+            try {
+                request.getAsyncContext().start(this::listen);
+            } catch (IllegalStateException ended) {
+                throw new AsyncRequestNotUsableException("The client has disconnected", ended);
+            }
         }
     }
 
@@ -166,6 +176,9 @@ final class NonBlockingResponse extends HttpServletResponseWrapper
                 ByteArrayOutputStream event = pending;
                 pending = new ByteArrayOutputStream();
                 needsFlush = true;
+                if (!isCommitted()) { // no earlier, since filters may still be adding headers on the request's thread
+                    setHeader("X-Accel-Buffering", "no");
+                }
                 event.writeTo(super.getOutputStream());
             } else if (needsFlush) {
                 needsFlush = false;
