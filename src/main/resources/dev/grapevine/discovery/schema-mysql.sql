@@ -1,5 +1,5 @@
 -- The table of grapevine.seeds=database: for MySQL and MariaDB.
-CREATE TABLE grapevine_seeds (
+CREATE TABLE IF NOT EXISTS grapevine_seeds (
     cluster_name VARCHAR(128) NOT NULL,
     address      VARCHAR(263) NOT NULL,
     last_seen    TIMESTAMP NOT NULL,

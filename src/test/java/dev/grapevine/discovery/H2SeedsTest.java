@@ -44,7 +44,7 @@ class H2SeedsTest extends DatabaseContract {
     @Test
     void aTableMayBeInAnotherSchema() throws IOException {
         execute("CREATE SCHEMA ops");
-        execute(schema("schema.sql").replace("TABLE grapevine_seeds", "TABLE ops.peers"));
+        execute(schema("schema.sql").replace("grapevine_seeds", "ops.peers"));
 
         register(new JdbcSeedRegistry(dataSource(this::connect), "ops.peers"), A);
 
