@@ -6,6 +6,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
+import java.sql.Statement;
 import java.sql.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,8 +20,8 @@ import reactor.core.publisher.Mono;
 /**
  * A {@link SeedRegistry} in a table that is reached through JDBC.
  *
- * <p>Create the table from the resource {@code dev/grapevine/discovery/schema.sql}, or from {@code schema-mysql.sql} or
- * {@code schema-sqlserver.sql} beside it. Each statement borrows a connection and commits immediately.
+ * <p>Create the table from the resource {@code dev/grapevine/discovery/schema.sql}, or from the script for your
+ * database beside it. Each statement borrows a connection and commits immediately.
  */
 public final class JdbcSeedRegistry implements SeedRegistry {
 
@@ -98,21 +99,29 @@ public final class JdbcSeedRegistry implements SeedRegistry {
 
     private static List<SeedTable.Row> execute(Connection connection, String sql, List<String> parameters)
             throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            for (int i = 0; i < parameters.size(); i++) {
-                statement.setString(i + 1, parameters.get(i));
-            }
+        try (Statement statement =
+                parameters.isEmpty() ? connection.createStatement() : connection.prepareStatement(sql)) {
             int queryTimeout = statement.getQueryTimeout();
             statement.setQueryTimeout(SeedProvider.PATIENCE_SECONDS);
             statement.setMaxRows(SeedTable.MAX_ROWS);
             try {
-                return statement.execute() ? read(statement.getResultSet()) : List.of();
+                boolean hasRows = parameters.isEmpty()
+                        ? statement.execute(sql)
+                        : execute((PreparedStatement) statement, parameters);
+                return hasRows ? read(statement.getResultSet()) : List.of();
             } finally {
                 if (!connection.isClosed()) {
                     statement.setQueryTimeout(queryTimeout); // H2 applies it to the whole connection
                 }
             }
         }
+    }
+
+    private static boolean execute(PreparedStatement statement, List<String> parameters) throws SQLException {
+        for (int i = 0; i < parameters.size(); i++) {
+            statement.setString(i + 1, parameters.get(i));
+        }
+        return statement.execute();
     }
 
     private static List<SeedTable.Row> read(ResultSet result) throws SQLException {

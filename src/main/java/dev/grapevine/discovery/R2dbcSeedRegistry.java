@@ -20,8 +20,8 @@ import reactor.core.publisher.Mono;
 /**
  * A {@link SeedRegistry} in a table that is reached through R2DBC.
  *
- * <p>Create the table from the resource {@code dev/grapevine/discovery/schema.sql}, or from {@code schema-mysql.sql} or
- * {@code schema-sqlserver.sql} beside it. Each statement borrows a connection and commits immediately.
+ * <p>Create the table from the resource {@code dev/grapevine/discovery/schema.sql}, or from the script for your
+ * database beside it. Each statement borrows a connection and commits immediately.
  */
 public final class R2dbcSeedRegistry implements SeedRegistry {
 

@@ -23,6 +23,9 @@ final class SeedTable {
 
     private static final Pattern NAME = Pattern.compile("([A-Za-z_]\\w{0,62}\\.)?[A-Za-z_]\\w{0,62}");
 
+    /** Values that are the same literal in every dialect, without escaping. */
+    private static final Pattern LITERAL = Pattern.compile("[\\w .:/%\\[\\]-]+");
+
     /** Runs and commits one statement with {@code ?} markers, and emits its rows. */
     interface Database {
         Mono<List<Row>> execute(String sql, List<String> parameters);
@@ -71,12 +74,22 @@ final class SeedTable {
     }
 
     private Mono<List<Row>> execute(String sql, String... parameters) {
-        return Mono.defer(() -> database.execute(sql.replace("%s", name), List.of(parameters)))
+        return Mono.defer(() -> send(sql.replace("%s", name), List.of(parameters)))
                 .onErrorMap(error -> new IllegalStateException(
                         error + ". If the table " + name + " is missing, create it from"
-                                + " dev/grapevine/discovery/schema.sql in the Grapevine jar (or schema-mysql.sql,"
-                                + " schema-sqlserver.sql)",
+                                + " dev/grapevine/discovery/schema.sql in the Grapevine jar (or schema-postgresql.sql,"
+                                + " schema-mysql.sql, schema-sqlserver.sql)",
                         error));
+    }
+
+    /**
+     * Prefers literals. Drivers keep a statement with parameters in the server's session, which a pooler in transaction
+     * mode replaces between two statements.
+     */
+    private Mono<List<Row>> send(String sql, List<String> parameters) {
+        return parameters.stream().allMatch(LITERAL.asMatchPredicate())
+                ? database.execute(sql.replace("?", "'%s'").formatted(parameters.toArray()), List.of())
+                : database.execute(sql, parameters);
     }
 
     private static Map<String, Instant> times(List<Row> rows) {

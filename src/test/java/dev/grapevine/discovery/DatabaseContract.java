@@ -80,6 +80,15 @@ abstract class DatabaseContract {
         assertThat(addresses()).isEmpty();
     }
 
+    @Test
+    void applyingTheSchemaAgainKeepsTheRows() throws IOException {
+        register(registry(Api.JDBC), A);
+
+        execute(schema("schema.sql"));
+
+        assertThat(addresses()).containsExactly(A.toString());
+    }
+
     @ParameterizedTest
     @EnumSource
     void ofTwoSimultaneousRegistrationsAtLeastOneFindsTheOther(Api api) {
@@ -181,13 +190,8 @@ abstract class DatabaseContract {
     void aJdbcConnectionWithoutAutoCommitCommitsAndIsReturnedAsItWas() throws SQLException {
         try (Connection pooled = connect()) {
             pooled.setAutoCommit(false);
-            Connection borrowed = (Connection) Proxy.newProxyInstance(
-                    getClass().getClassLoader(),
-                    new Class<?>[] {Connection.class},
-                    (proxy, method, arguments) ->
-                            method.getName().equals("close") ? null : method.invoke(pooled, arguments));
 
-            register(new JdbcSeedRegistry(dataSource(() -> borrowed)), A);
+            register(new JdbcSeedRegistry(dataSource(() -> borrow(pooled))), A);
 
             assertThat(addresses()).containsExactly(A.toString());
             assertThat(pooled.getAutoCommit()).isFalse();
@@ -242,6 +246,15 @@ abstract class DatabaseContract {
                 DatabaseContract.class.getClassLoader(),
                 new Class<?>[] {DataSource.class},
                 (proxy, method, arguments) -> connections.call());
+    }
+
+    /** Returns a view that stays open when it is closed, like the connection of a pool. */
+    static Connection borrow(Connection pooled) {
+        return (Connection) Proxy.newProxyInstance(
+                DatabaseContract.class.getClassLoader(),
+                new Class<?>[] {Connection.class},
+                (proxy, method, arguments) ->
+                        method.getName().equals("close") ? null : method.invoke(pooled, arguments));
     }
 
     static String schema(String name) throws IOException {

@@ -10,11 +10,14 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.protocol.step.JoinState;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
+import java.io.IOException;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -23,6 +26,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.r2dbc.connection.SingleConnectionFactory;
+import org.springframework.r2dbc.connection.init.ResourceDatabasePopulator;
+import org.springframework.r2dbc.core.DatabaseClient;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 
@@ -105,6 +112,65 @@ class PostgresSeedsTest extends DatabaseContract {
         assertThat(register(registry(api), A).values())
                 .filteredOn(age -> age.abs().toDays() > 365)
                 .hasSize(2);
+    }
+
+    @Test
+    void theSchemaSucceedsWhileAnotherInstanceIsCreatingTheTable() throws IOException, SQLException {
+        execute("DROP TABLE grapevine_seeds");
+        try (Connection first = connect();
+                Statement statement = first.createStatement()) {
+            first.setAutoCommit(false);
+            statement.execute(schema("schema-postgresql.sql"));
+            CompletableFuture<Void> second = new ResourceDatabasePopulator(
+                            new ClassPathResource("schema-postgresql.sql", SeedRegistry.class))
+                    .populate(connectionFactory())
+                    .toFuture();
+            Await.until("the second waits", () -> second.isDone() || hasRows(first, "pg_locks WHERE NOT granted"));
+
+            first.commit();
+
+            assertThat(second).succeedsWithin(PATIENCE);
+        }
+        assertThat(register(registry(Api.JDBC), A)).containsOnlyKeys(A.toString());
+    }
+
+    /** A pooler in transaction mode, such as PgBouncer, gives each statement another session. */
+    @Test
+    void jdbcLeavesNoPreparedStatementInTheSession() throws SQLException {
+        try (Connection pooled = connect()) {
+            SeedRegistry registry = new JdbcSeedRegistry(dataSource(() -> borrow(pooled)));
+            for (int renewal = 0; renewal < 6; renewal++) { // the driver names a statement at its fifth use
+                register(registry, B);
+            }
+
+            assertThat(hasRows(pooled, "pg_prepared_statements")).isFalse();
+        }
+    }
+
+    @Test
+    void r2dbcLeavesNoPreparedStatementInTheSession() {
+        var pooled = new SingleConnectionFactory(server().r2dbcUrl(), true);
+        try {
+            register(new R2dbcSeedRegistry(pooled), B);
+
+            StepVerifier.create(DatabaseClient.create(pooled)
+                            .sql("SELECT statement FROM pg_prepared_statements")
+                            .fetch()
+                            .all())
+                    .expectComplete()
+                    .verify(PATIENCE);
+        } finally {
+            pooled.destroy();
+        }
+    }
+
+    private static boolean hasRows(Connection connection, String source) {
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery("SELECT 1 FROM " + source)) {
+            return rows.next();
+        } catch (SQLException failure) {
+            throw new AssertionError(failure);
+        }
     }
 
     @Test
