@@ -105,8 +105,8 @@ import org.jspecify.annotations.Nullable;
  *     <td>{@code queue}</td></tr>
  *   <tr><td>{@code grapevine.jobs.stored}</td><td>gauge, the enqueued jobs of the whole cluster</td>
  *     <td>{@code queue}; {@code state}: waiting, delayed, retrying, dead</td></tr>
- *   <tr><td>{@code grapevine.jobs.stored.bytes}, {@code grapevine.jobs.oldest.age}</td>
- *     <td>gauges: their size, and seconds since the oldest waiting one became due</td><td>{@code queue}</td></tr>
+ *   <tr><td>{@code grapevine.jobs.running}, {@code grapevine.jobs.stored.bytes}, {@code grapevine.jobs.oldest.age}</td>
+ *     <td>gauges: those at a worker, their size, and seconds since the oldest waiting one became due</td><td>{@code queue}</td></tr>
  *   <tr><td>{@code grapevine.jobs.retries}, {@code .dead.letters}</td><td>counters</td><td>{@code queue}</td></tr>
  *   <tr><td>{@code grapevine.dropped}</td><td>counter</td><td>{@code reason}: outbox_full, lagging, no_link;
  *     {@code lane}: control, critical, data, bulk</td></tr>

@@ -42,6 +42,10 @@ final class StoredJobMeters {
         bindCount(registry, tags.and("state", "delayed"), QueueStats::delayed);
         bindCount(registry, tags.and("state", "retrying"), QueueStats::retrying);
         bindCount(registry, tags.and("state", "dead"), QueueStats::dead);
+        Gauge.builder("grapevine.jobs.running", this, meters -> meters.sum(QueueStats::running))
+                .tags(tags)
+                .description("The waiting jobs in the whole cluster that are at a worker")
+                .register(registry);
         Gauge.builder("grapevine.jobs.stored.bytes", this, meters -> meters.sum(QueueStats::bytes))
                 .tags(tags)
                 .baseUnit("bytes")

@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /**
  * The {@linkplain WorkQueue#enqueue(Object) enqueued} jobs of one queue in the whole cluster, according to this member's
- * replica. Each job is in exactly one of the four counts. Immutable.
+ * replica. Each job is in exactly one of the counts of waiting, delayed, retrying and dead jobs. Immutable.
  *
  * <p>Applications should not implement this interface: later releases may add methods to it.
  */
@@ -16,6 +16,16 @@ public interface QueueStats {
 
     /** {@return the number of jobs that are due: waiting for a worker or for their key, or running} */
     long waiting();
+
+    /**
+     * Returns how many of the {@linkplain #waiting() waiting} jobs are at a worker; the rest have not started. Each
+     * present member reports its number once a second, except those of version 0.4.0 or earlier.
+     *
+     * @return the number of running jobs, at most {@link #waiting()}
+     */
+    default long running() {
+        return 0;
+    }
 
     /** {@return the number of jobs whose delay has not passed} */
     long delayed();

@@ -69,8 +69,10 @@ public interface WorkQueue<T> {
      * @param job the job
      * @return a {@code Mono} that emits the job's id once a second member has the job, or this one if it is alone. It
      *     fails with {@link BacklogFullException} if the queue is full, with {@link IllegalArgumentException} if the job
-     *     is too large or cannot be encoded, and with {@link IllegalStateException} if the node is not bound or has
-     *     stopped. After a {@link dev.grapevine.replicated.NotConfirmedException}, the job may still run
+     *     is too large or cannot be encoded, with {@link dev.grapevine.storage.StorageException} if this member has
+     *     storage and no member's disk can take the job, and with {@link IllegalStateException} if the node is not bound
+     *     or has stopped. After a {@link dev.grapevine.replicated.NotConfirmedException}, or a
+     *     {@code StorageException} that says so, the job may still run
      */
     default Mono<String> enqueue(T job) {
         return enqueue(job, JobOptions.defaults());
@@ -126,7 +128,8 @@ public interface WorkQueue<T> {
     }
 
     /**
-     * Withdraws an enqueued job, on any member. An attempt that has started finishes, but is not retried.
+     * Withdraws an enqueued job, on any member. An attempt that has started finishes, but is not retried. Later
+     * jobs of its key wait for it.
      *
      * @param id the id of the job
      * @return a {@code Mono} that emits whether there was such a job, other than a dead letter, once the other members

@@ -64,7 +64,14 @@ final class GrapevineEndpointWebExtension {
     }
 
     record QueueView(
-            String name, long waiting, long delayed, long retrying, long dead, long bytes, long oldestAgeSeconds) {
+            String name,
+            long waiting,
+            long delayed,
+            long retrying,
+            long dead,
+            long bytes,
+            long oldestAgeSeconds,
+            long running) {
 
         static QueueView of(QueueStats stats, Instant now) {
             long age = Duration.between(stats.waitingSince().orElse(now), now).toSeconds();
@@ -75,7 +82,8 @@ final class GrapevineEndpointWebExtension {
                     stats.retrying(),
                     stats.dead(),
                     stats.bytes(),
-                    Math.max(0, age));
+                    Math.max(0, age),
+                    stats.running());
         }
     }
 

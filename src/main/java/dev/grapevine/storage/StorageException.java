@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It fails {@code start()} if the directory cannot be used. With {@link SyncPolicy#ALWAYS} it also fails the writes
  * that cannot be stored. Such a write is not undone: it is visible, it replicates, and it is stored when the disk
- * recovers.
+ * recovers. Under every policy, it fails a change of enqueued jobs that no member can store.
  */
 public final class StorageException extends RuntimeException {
 

@@ -151,6 +151,27 @@ class EnqueueTest {
     }
 
     @Test
+    void everyMemberCountsTheRunningJobsAmongTheWaitingOnes() {
+        jobs.work(Duration.ofMinutes(1), 1, 2);
+        jobs.enqueue(0, 40);
+
+        jobs.cluster.advance(Duration.ofSeconds(2));
+        for (int member = 0; member < 3; member++) {
+            assertThat(jobs.queue(member).stats())
+                    .returns(40L, QueueStats::waiting)
+                    .returns(32L, QueueStats::running);
+        }
+
+        jobs.cluster.crash(2);
+        jobs.cluster.advance(Duration.ofSeconds(30));
+        assertThat(jobs.queue(0).stats()).returns(40L, QueueStats::waiting).returns(16L, QueueStats::running);
+
+        jobs.cluster.advance(Duration.ofSeconds(100));
+        assertThat(jobs.queue(0).stats()).returns(8L, QueueStats::waiting).returns(8L, QueueStats::running);
+        assertThat(jobs.cluster.node(0).storeStats()).isEmpty();
+    }
+
+    @Test
     void anyMemberCancelsAJobThatWaits() {
         String id = jobs.await(jobs.queue(0).enqueue("mail"));
 

@@ -105,7 +105,7 @@ class GrapevineEndpointTest {
                         .view()
                         .queues())
                 .containsExactly(
-                        new QueueView("labels", 0, 1, 0, 0, 90, 0), new QueueView("mails", 1, 2, 3, 4, 500, 42));
+                        new QueueView("labels", 0, 1, 0, 0, 90, 0, 0), new QueueView("mails", 1, 2, 3, 4, 500, 42, 0));
     }
 
     @Test

@@ -143,7 +143,9 @@ final class AttemptScheduler implements JobIndex.Listener {
         return entry.call == 0
                 && entry.hold == null
                 && index.isMine(entry)
-                && (entry.queue.isBlocked(entry) ? entry.state.isRunning() : !entry.queue.isContended(entry))
+                && (entry.isPlaceholder
+                        ? !entry.queue.awaitsItsJob(entry)
+                        : entry.queue.isBlocked(entry) ? entry.state.isRunning() : !entry.queue.isContended(entry))
                 && !isRunningHere.test(entry);
     }
 
@@ -175,7 +177,9 @@ final class AttemptScheduler implements JobIndex.Listener {
     }
 
     private void start(JobEntry entry, JobLane lane) {
-        if (entry.state.phase() == JobState.Phase.PENDING || entry.queue.isBlocked(entry)) {
+        if (entry.isPlaceholder) {
+            table.remove(entry);
+        } else if (entry.state.phase() == JobState.Phase.PENDING || entry.queue.isBlocked(entry)) {
             table.update(entry, entry.state.with(JobState.Phase.QUEUED, index.self));
         } else if (lane.hasSuspects() || (needsMarks && entry.isOrdered() && !entry.state.isRunning())) {
             table.update(entry, entry.state.with(JobState.Phase.RUNNING, index.self));

@@ -9,6 +9,7 @@ import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.Time;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
@@ -126,6 +127,7 @@ public final class JobCore {
         long serial = JobIds.unique(index.self, ++lastSerial);
         StoredJob stored = new StoredJob(index.self, serial, index.nextPosition(key, job), wallMillis, job);
         if (existing == null || existing.state.isDead() || existing.state.serial() == replaced) {
+            holdKey(existing);
             table.add(key, stored);
         } else {
             table.addDuplicate(existing, stored);
@@ -138,8 +140,23 @@ public final class JobCore {
         if (entry == null || entry.state.isDead() != isDead) {
             return false;
         }
+        holdKey(entry);
         table.remove(entry);
         return true;
+    }
+
+    /** Only its owner knows whether a job has started, so the others must be kept from starting the next of its key. */
+    private void holdKey(@Nullable JobEntry entry) {
+        if (entry != null
+                && entry.isOrdered()
+                && entry.state.phase() != JobState.Phase.PENDING
+                && (!index.isMine(entry) || isActive(entry))) {
+            table.addPlaceholder(entry);
+        }
+    }
+
+    private boolean isActive(JobEntry entry) {
+        return entry.call != 0 || workers.isRunning(entry) || entry.queue.awaitsItsJob(entry);
     }
 
     /** Enqueues a dead letter as a new job, which wins over its concurrent expiry. Returns whether there was one. */
@@ -282,14 +299,15 @@ public final class JobCore {
     private void markRunning(JobOwner self, boolean isFinal) {
         for (JobLane lane : List.copyOf(self.lanes.values())) {
             for (JobEntry entry : lane.key.group() == JobLane.RUNNING ? List.copyOf(lane.due) : List.<JobEntry>of()) {
-                boolean isActive = entry.call != 0 || workers.isRunning(entry);
+                boolean isActive = isActive(entry);
                 if (isFinal || !isActive) {
                     retries.interrupted(entry, entry.state.attempts() + (isActive ? 1 : 0));
                 }
             }
         }
-        for (JobEntry entry : isFinal ? List.<JobEntry>of() : List.copyOf(attempts.inFlight())) {
-            if (entry.lane != null && index.isMine(entry) && !entry.state.isRunning()) {
+        for (JobEntry attempt : isFinal ? List.<JobEntry>of() : List.copyOf(attempts.inFlight())) {
+            JobEntry entry = index.get(attempt.key, attempt.state.serial());
+            if (entry != null && entry.lane != null && index.isMine(entry) && !entry.state.isRunning()) {
                 table.update(entry, entry.state.with(JobState.Phase.RUNNING, index.self));
             }
         }
@@ -309,6 +327,11 @@ public final class JobCore {
                                 .filter(owner -> !owner.origin.equals(index.self))
                                 .flatMap(owner -> owner.lanes.keySet().stream())
                                 .noneMatch(lane -> hasWorker.test(lane.queue().name)));
+    }
+
+    /** Returns how many attempts this member's workers have, by queue. */
+    public Map<String, Long> running() {
+        return workers.running();
     }
 
     /** Returns the counts of the queues that have changed since the last call. */

@@ -30,6 +30,12 @@ final class JobEntry {
     final QueueIndex queue;
     final @Nullable Long orderKey;
 
+    /**
+     * Whether it only holds the key of a job that was cancelled or replaced and may still be running. It has that job's
+     * serial and position, changes owners like a job, and is removed instead of being started.
+     */
+    final boolean isPlaceholder;
+
     /** Changed only while the entry is in none of the sorted sets, like {@link #time}. */
     JobState state;
 
@@ -56,11 +62,12 @@ final class JobEntry {
 
     List<Origin> failedWorkers = List.of();
 
-    JobEntry(Bytes key, Bytes value, QueueIndex queue, @Nullable Long orderKey, JobState state) {
+    JobEntry(Bytes key, Bytes value, QueueIndex queue, NewJob job, JobState state) {
         this.key = key;
         this.value = value;
         this.queue = queue;
-        this.orderKey = orderKey;
+        this.orderKey = job.orderKey();
+        this.isPlaceholder = job.bulk() == JobLane.PLACEHOLDERS;
         this.state = state;
     }
 

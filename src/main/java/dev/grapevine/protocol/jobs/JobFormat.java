@@ -1,11 +1,15 @@
 package dev.grapevine.protocol.jobs;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.header.Headers;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.Objects;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +20,9 @@ public final class JobFormat {
 
     /** The name of the store. */
     public static final String STORE = "grapevine.jobs";
+
+    /** The name of the presence in which members report on their workers and disks. */
+    public static final String WORKERS = TypedValue.store("grapevine.workers");
 
     static final byte VERSION = 1;
 
@@ -30,6 +37,8 @@ public final class JobFormat {
     private static final int JOB_BYTES = 2 + ORIGIN_BYTES + 10 * Long.BYTES + 3 * Integer.BYTES;
     private static final int STATE_BYTES = 3 + ORIGIN_BYTES + 3 * Long.BYTES + 3 * Integer.BYTES;
 
+    private static final Pattern PLACEHOLDER_ID = Pattern.compile("\0[0-9a-f]{32}");
+
     private JobFormat() {}
 
     /** Returns the key of a job. */
@@ -42,6 +51,26 @@ public final class JobFormat {
                 .put(text.asByteBuffer())
                 .put(JOB)
                 .array());
+    }
+
+    /** Returns the key of the placeholder of an ordered job. Only its state is stored, which 0.4.0 ignores. */
+    static Bytes placeholderKey(JobEntry job) {
+        HexFormat hex = HexFormat.of();
+        return key(
+                job.queue.name.name(),
+                "\0" + hex.toHexDigits(Objects.requireNonNull(job.orderKey)) + hex.toHexDigits(job.state.serial()));
+    }
+
+    /** Returns the empty job that a state without a job stands for, or null if that is no placeholder. */
+    static @Nullable StoredJob placeholder(Bytes key, @Nullable JobState state) {
+        String id = idOf(key);
+        if (state == null || !PLACEHOLDER_ID.matcher(id).matches()) {
+            return null;
+        }
+        long orderKey = HexFormat.fromHexDigitsToLong(id, 1, 17);
+        NewJob job = new NewJob(
+                false, 0, orderKey, JobLane.PLACEHOLDERS, new NewJob.Policy(0, 0, 0, 0, 0), Headers.EMPTY, Bytes.EMPTY);
+        return new StoredJob(state.owner(), state.serial(), state.position(), 0, job);
     }
 
     static Bytes releaseKey(Origin owner) {

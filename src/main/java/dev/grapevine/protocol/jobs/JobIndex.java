@@ -36,6 +36,7 @@ final class JobIndex {
 
     private final Time start;
     private final Map<Bytes, JobEntry> entries = new HashMap<>();
+    private final Map<Long, JobEntry> placeholdersBySerial = new HashMap<>();
     private final Map<String, QueueIndex> queues = new HashMap<>();
     private final Map<Origin, JobOwner> owners = new LinkedHashMap<>();
     private final Set<JobOwner> ownersWithLanes = new LinkedHashSet<>();
@@ -77,10 +78,10 @@ final class JobIndex {
         return entries.get(key);
     }
 
-    /** Returns a job, unless it has been replaced by a later one with its id. */
+    /** Returns a job or, if it has been removed or replaced, its placeholder. */
     @Nullable JobEntry get(Bytes key, long serial) {
         JobEntry entry = entries.get(key);
-        return entry != null && entry.state.serial() == serial ? entry : null;
+        return entry != null && entry.state.serial() == serial ? entry : placeholdersBySerial.get(serial);
     }
 
     boolean isEmpty() {
@@ -119,8 +120,11 @@ final class JobIndex {
             remove(known);
         }
         QueueIndex queue = queues.computeIfAbsent(JobFormat.queueOf(key), QueueIndex::new);
-        JobEntry entry = new JobEntry(key, value, queue, job.job().orderKey(), state);
+        JobEntry entry = new JobEntry(key, value, queue, job.job(), state);
         entries.put(key, entry);
+        if (entry.isPlaceholder) {
+            placeholdersBySerial.put(state.serial(), entry);
+        }
         link(entry, job, state);
         listener().changed(entry, null);
         return entry;
@@ -139,6 +143,9 @@ final class JobIndex {
     /** Removes a job. One that this member has submitted holds its key until {@link #leaveLine}. */
     void remove(JobEntry entry) {
         entries.remove(entry.key);
+        if (entry.isPlaceholder) {
+            placeholdersBySerial.remove(entry.state.serial());
+        }
         unlink(entry);
         if (entry.call == 0) {
             leaveLine(entry);
@@ -149,6 +156,10 @@ final class JobIndex {
     void leaveLine(JobEntry entry) {
         List<JobEntry> next = entry.queue.leaveLine(entry);
         next.forEach(listener()::unblocked);
+        JobEntry placeholder = entry.isOrdered() ? placeholdersBySerial.get(entry.state.serial()) : null;
+        if (placeholder != null) {
+            listener().unblocked(placeholder);
+        }
         if (next.isEmpty() && entry.isOrdered()) {
             changedQueues.add(entry.queue); // it may be empty now
         }

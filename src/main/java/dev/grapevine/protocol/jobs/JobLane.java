@@ -14,6 +14,9 @@ final class JobLane {
     /** The group of the jobs whose state says that they are running. */
     static final long RUNNING = -2;
 
+    /** The group of the {@linkplain JobEntry#isPlaceholder placeholders}. */
+    static final long PLACEHOLDERS = Long.MAX_VALUE;
+
     record Key(QueueIndex queue, long group) {}
 
     final JobOwner owner;

@@ -12,6 +12,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -107,6 +108,13 @@ final class JobTable {
                 : null;
         Siblings jobs = originals == null ? duplicates : originals;
         if (jobs == null && states != null) {
+            StoredJob placeholder =
+                    JobFormat.placeholder(key, JobFormat.state(states.winner().value()));
+            JobState state = placeholder == null ? null : stateOf(placeholder, states);
+            if (placeholder != null && state != null) {
+                index.put(key, JobFormat.encode(placeholder), placeholder, state).hasStoredState = true;
+                return;
+            }
             strays.putIfAbsent(key, index.now().nanos());
         } else if (!strays.isEmpty()) {
             strays.remove(key);
@@ -192,6 +200,16 @@ final class JobTable {
         if (!duplicated.isEmpty() && duplicated.remove(key)) {
             out.write(JobFormat.withKind(key, JobFormat.DUPLICATE), null);
         }
+    }
+
+    /** Writes the placeholder of an ordered job that is about to be removed or replaced. */
+    void addPlaceholder(JobEntry job) {
+        Bytes key = JobFormat.placeholderKey(job);
+        JobState was = job.state;
+        JobState state =
+                new JobState(was.phase(), was.owner(), was.serial(), was.position(), 0, was.attempts(), 0, 0, "");
+        StoredJob placeholder = Objects.requireNonNull(JobFormat.placeholder(key, state));
+        update(index.put(key, JobFormat.encode(placeholder), placeholder, state), state);
     }
 
     void update(JobEntry entry, JobState state) {

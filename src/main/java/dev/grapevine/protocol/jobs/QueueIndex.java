@@ -41,6 +41,9 @@ final class QueueIndex {
 
     /** Adds a job to the counts with 1, or subtracts it with -1. */
     void count(JobEntry entry, int sign) {
+        if (entry.isPlaceholder) {
+            return;
+        }
         bytes += sign * entry.size();
         if (entry.state.isDead() && sign > 0) {
             dead.add(entry);
@@ -101,6 +104,16 @@ final class QueueIndex {
                 && Objects.requireNonNull(lines.get(entry.orderKey)).jobs.first() != entry;
     }
 
+    /** Returns whether a placeholder's job is still in the line, because it is stored or its attempt is in flight. */
+    boolean awaitsItsJob(JobEntry entry) {
+        TreeSet<JobEntry> jobs = entry.isPlaceholder && entry.isOrdered()
+                ? Objects.requireNonNull(lines.get(entry.orderKey)).jobs
+                : null;
+        return jobs != null
+                && Stream.of(jobs.lower(entry), jobs.higher(entry))
+                        .anyMatch(job -> job != null && job.state.serial() == entry.state.serial());
+    }
+
     /** Returns the position after which a new job of a key must be. */
     long lastPosition(long orderKey) {
         Line line = lines.get(orderKey);
@@ -108,8 +121,13 @@ final class QueueIndex {
     }
 
     JobCounts counts() {
-        long since =
-                lanes.stream().mapToLong(lane -> lane.due.first().time).min().orElse(0);
+        long since = lanes.stream()
+                .filter(lane -> lane.key.group() != JobLane.PLACEHOLDERS)
+                .flatMap(lane ->
+                        lane.due.stream().filter(entry -> !entry.isPlaceholder).limit(1))
+                .mapToLong(entry -> entry.time)
+                .min()
+                .orElse(0);
         return new JobCounts(name.name(), waiting, delayed, retrying, dead.size(), bytes, since);
     }
 }

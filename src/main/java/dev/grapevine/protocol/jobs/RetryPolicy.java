@@ -74,7 +74,10 @@ final class RetryPolicy {
     }
 
     private void requeue(JobEntry entry, JobState state, long dueAt, int attempts) {
-        if (attempts > entry.state.attempts()) {
+        if (entry.isPlaceholder) {
+            table.remove(entry);
+            return;
+        } else if (attempts > entry.state.attempts()) {
             out.retried(entry.queue.name.name());
         }
         table.update(entry, state.queued(index.self, dueAt, attempts));

@@ -6,6 +6,8 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +44,11 @@ final class WorkerTracker {
 
     boolean isRunning(JobEntry entry) {
         return !serials.isEmpty() && serials.containsKey(entry.state.serial());
+    }
+
+    Map<String, Long> running() {
+        return executions.values().stream()
+                .collect(Collectors.groupingBy(run -> JobFormat.queueOf(run.key), TreeMap::new, Collectors.counting()));
     }
 
     void started(long execution, Bytes key, long serial, int attempt) {
@@ -83,8 +90,8 @@ final class WorkerTracker {
             return null;
         }
         release(run);
-        if (entry == null || !isMine) {
-            return null;
+        if (entry == null || !isMine || entry.isPlaceholder) {
+            return entry;
         } else if (status == Status.COMPLETED) {
             if (entry.call == 0) { // otherwise the reply follows
                 out.succeeded(entry.queue.name.name(), index.now().wallMillis() - entry.time);

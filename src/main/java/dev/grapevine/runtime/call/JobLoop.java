@@ -48,6 +48,9 @@ public final class JobLoop {
     private static final int COMMANDS_PER_TURN = 2_048;
     private static final int MAX_BULKS = 64;
 
+    /** How often a member with running jobs publishes their number. */
+    private static final long SAMPLE_NANOS = 1_000_000_000L;
+
     /** Jobs are written while no more than this waits for its second copy, so that they do not overflow the links. */
     private static final long MAX_UNCOPIED_BYTES = 8 << 20;
 
@@ -101,6 +104,7 @@ public final class JobLoop {
     private volatile boolean isFinishDue;
     private @Nullable Disposable timer;
     private long timerAt;
+    private boolean isSampling;
     private volatile boolean isClosed;
 
     JobLoop(
@@ -138,6 +142,8 @@ public final class JobLoop {
                 .doOnNext(change -> wake());
         return Mono.when(
                 changes,
+                store.run().takeUntilOther(closed()),
+                store.running().filter(usage::updateRunning).doOnNext(counts -> wake()),
                 copies.run(store::copied, this::wake),
                 agreements.run(store::agreed, this::wake),
                 quorums.run(
@@ -242,8 +248,28 @@ public final class JobLoop {
         agreements.flush();
         quorums.flush();
         gateway.signals.flush();
+        if (!isSampling && !executions.isEmpty()) {
+            sampleLater();
+        }
         next = Math.min(next, usage.report(environment.nanos().getAsLong()));
         return taken.size() == COMMANDS_PER_TURN ? 0 : next;
+    }
+
+    /** A write for each start and end would cost as much as the job. */
+    private void sampleLater() {
+        isSampling = true;
+        eventLoop.schedule(this::sample, SAMPLE_NANOS, TimeUnit.NANOSECONDS);
+    }
+
+    private void sample() {
+        isSampling = false;
+        if (!isClosed) {
+            Map<String, Long> counts = core.running();
+            store.publishRunning(counts);
+            if (!counts.isEmpty()) {
+                sampleLater();
+            }
+        }
     }
 
     private void flushWrites() {

@@ -5,6 +5,7 @@ import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.protocol.jobs.JobCore;
 import dev.grapevine.protocol.step.Input;
 import java.util.List;
+import java.util.Map;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -22,8 +23,20 @@ public interface JobStore {
     /** Applies writes before it returns. Must not be called within a step. */
     void write(List<Input.Write> writes);
 
-    /** Completes when a second member, if there is one, and this member's storage have all writes so far. */
+    /** Completes when a second member, if there is one, and with storage some member's log have all writes so far. */
     Mono<Void> copied();
+
+    /** Throws a {@code StorageException} while it is known that no member can store a job. Thread-safe. */
+    void checkDisks();
+
+    /** Answers the other members until the node stops. */
+    Mono<Void> run();
+
+    /** Publishes how many jobs this member's workers run, by queue. Must not be called within a step. */
+    void publishRunning(Map<String, Long> counts);
+
+    /** Emits how many jobs all workers run, by queue, and then each change. */
+    Flux<Map<String, Long>> running();
 
     /** Completes as described at {@link dev.grapevine.protocol.jobs.JobEffects#afterAgreement}, or fails after that time. */
     Mono<Void> agreed();

@@ -23,6 +23,7 @@ final class JobUsage {
     private record Stats(
             String queue,
             long waiting,
+            long running,
             long delayed,
             long retrying,
             long dead,
@@ -41,6 +42,7 @@ final class JobUsage {
     /** The stored and reserved bytes of all queues. */
     private final AtomicLong total = new AtomicLong();
 
+    private Map<String, Long> running = Map.of();
     private final Map<String, QueueStats> unreported = new LinkedHashMap<>();
     private @Nullable Long reportedAt;
 
@@ -120,6 +122,7 @@ final class JobUsage {
         QueueStats stats = new Stats(
                 counts.queue(),
                 counts.waiting(),
+                running(counts.queue(), counts.waiting()),
                 counts.delayed(),
                 counts.retrying(),
                 counts.dead(),
@@ -130,6 +133,30 @@ final class JobUsage {
         unreported.put(counts.queue(), stats);
     }
 
+    /** Takes the numbers of running jobs by queue, and returns whether there is a change to report. */
+    boolean updateRunning(Map<String, Long> counts) {
+        running = counts;
+        for (QueueStats stats : queues.values()) {
+            if (stats.running() != running(stats.queue(), stats.waiting())) {
+                long since = stats.waitingSince().map(Instant::toEpochMilli).orElse(0L);
+                update(new JobCounts(
+                        stats.queue(),
+                        stats.waiting(),
+                        stats.delayed(),
+                        stats.retrying(),
+                        stats.dead(),
+                        stats.bytes(),
+                        since));
+            }
+        }
+        return !unreported.isEmpty();
+    }
+
+    /** The workers' counts may be older than the replica. */
+    private long running(String queue, long due) {
+        return Math.min(due, running.getOrDefault(queue, 0L));
+    }
+
     /** Reports every queue as empty, since an observer may outlive the node and serve the next one. */
     void close() {
         unreported.putAll(queues);
@@ -138,7 +165,7 @@ final class JobUsage {
     }
 
     private static QueueStats empty(String queue) {
-        return new Stats(queue, 0, 0, 0, 0, 0, Optional.empty());
+        return new Stats(queue, 0, 0, 0, 0, 0, 0, Optional.empty());
     }
 
     /** Notifies the observer of changes, and returns the nanoseconds until it is to be called again. */

@@ -211,6 +211,7 @@ final class StoredQueue<T> {
         private final long replaced;
 
         Draft(JobLoop running, T value, JobOptions jobOptions, long bulk, CallMessage.@Nullable Call parent) {
+            running.store.checkDisks();
             String given = Objects.requireNonNull(jobOptions, "options").id();
             Bytes payload = context.encode(codec, value, name);
             Object order = options.key() == null ? null : options.key().apply(value);

@@ -129,7 +129,7 @@ public final class NodeBinder {
                 .followInitialSync(node.views().filling(Schedulers.immediate()), transport.scheduler())
                 .subscribe();
         node.calls().open(transport.scheduler());
-        JobStore jobs = new ReplicatedJobStore(node, transport.scheduler());
+        JobStore jobs = new ReplicatedJobStore(node, described.origin(), transport.scheduler());
         node.calls()
                 .runJobs(described.origin(), jobs, transport.scheduler(), config.environment())
                 .subscribe(null, error -> shutdown.failed(error).subscribe());

@@ -15,6 +15,7 @@ import dev.grapevine.runtime.store.StoreView;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntUnaryOperator;
@@ -41,16 +42,20 @@ final class ReplicatedJobStore implements JobStore {
     private final NodeComponents node;
     private final Scheduler eventLoop;
     private final StoreView view;
+    private final DiskConfirmer disks;
+    private final MemberCounts running;
 
     private List<Member> members = List.of();
     private Set<Origin> origins = Set.of();
     private long impatientUntil;
 
-    ReplicatedJobStore(NodeComponents node, Scheduler eventLoop) {
+    ReplicatedJobStore(NodeComponents node, Origin self, Scheduler eventLoop) {
         this.node = node;
         this.eventLoop = eventLoop;
         this.impatientUntil = now();
         this.view = node.views().stores().of(JobFormat.STORE);
+        this.disks = new DiskConfirmer(node, self, eventLoop);
+        this.running = new MemberCounts(0, self, node);
     }
 
     @Override
@@ -96,7 +101,27 @@ final class ReplicatedJobStore implements JobStore {
 
     @Override
     public Mono<Void> copied() {
-        return await(What.WRITTEN, 2, COPY_TIMEOUT);
+        return await(What.WRITTEN, 2, COPY_TIMEOUT).then(Mono.defer(disks::confirm));
+    }
+
+    @Override
+    public void checkDisks() {
+        disks.check();
+    }
+
+    @Override
+    public Mono<Void> run() {
+        return disks.run();
+    }
+
+    @Override
+    public void publishRunning(Map<String, Long> counts) {
+        running.publish(counts);
+    }
+
+    @Override
+    public Flux<Map<String, Long>> running() {
+        return running.sums();
     }
 
     @Override

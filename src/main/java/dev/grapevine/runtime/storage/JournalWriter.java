@@ -92,7 +92,7 @@ final class JournalWriter {
 
     private boolean isClosing;
     private boolean isReleased;
-    private @Nullable Throwable logFailure;
+    private volatile @Nullable Throwable logFailure;
     private @Nullable Throwable snapshotFailure;
     private @Nullable Throwable coreFailure;
     private long syncedAt;
@@ -139,6 +139,10 @@ final class JournalWriter {
 
     StorageStatus status() {
         return status;
+    }
+
+    @Nullable Throwable logFailure() {
+        return logFailure;
     }
 
     void append(Effect.Journaled changes) {

@@ -193,6 +193,12 @@ public final class NodeStorage implements WriteBarrier {
         return Optional.ofNullable(writer).map(JournalWriter::status);
     }
 
+    /** Returns why the log cannot be written, or null if it can or there is none. Thread-safe. */
+    public @Nullable Throwable logFailure() {
+        JournalWriter current = writer;
+        return current == null ? null : current.logFailure();
+    }
+
     /** Returns whether the node has storage that is working. Thread-safe. */
     public boolean isStoring() {
         return status().filter(status -> status.failure() == null).isPresent();
