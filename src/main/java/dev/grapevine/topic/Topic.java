@@ -46,6 +46,8 @@ public interface Topic<T> {
      * on another thread; {@code docs/reference/topics.md#completion-of-publish} lists the cases. A subscriber
      * {@linkplain SubscriberOptions#withBackpressure with backpressure} also delays completion until it has capacity.
      *
+     * <p>The {@code Mono} emits no value, so continue with {@code then}: a {@code map} or {@code flatMap} never runs.
+     *
      * <p>Values are published in call order, except that a value of at most 48 KiB may overtake larger ones that are
      * waiting for capacity.
      *

@@ -50,7 +50,10 @@ class FromRedisGuideTest {
                 node.views().takeUntil(members -> members.size() == 2).blockLast(SOON);
                 Price apple = new Price("apple", 42);
                 StepVerifier.create(two.getBean(PriceFeed.class).all())
-                        .then(() -> one.getBean(PriceFeed.class).changed(apple).block(SOON))
+                        .then(() -> assertThat(one.getBean(PriceFeed.class)
+                                        .changed(apple)
+                                        .block(SOON))
+                                .isEqualTo(apple))
                         .expectNext(apple)
                         .thenCancel()
                         .verify(SOON);
@@ -93,8 +96,8 @@ class PriceFeed {
         prices = grapevine.topic("prices", json.codec(Price.class));
     }
 
-    Mono<Void> changed(Price price) {
-        return prices.publish(price);
+    Mono<Price> changed(Price price) {
+        return prices.publish(price).thenReturn(price);
     }
 
     Flux<Price> all() {
