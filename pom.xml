@@ -43,7 +43,7 @@
     <grapevine.ci.phase>none</grapevine.ci.phase>
     <grapevine.released.phase>none</grapevine.released.phase>
     <!-- The tests that have an execution of their own, from the second tier on. -->
-    <grapevine.special-tests>**/*ProcessTest.java,**/*TckTest.java,**/*BlockHoundTest.java,**/*BareClasspathTest.java,**/*NoActuatorTest.java,**/*SpringCloudTest.java,**/*TracerTest.java,**/*NativeTlsTest.java,**/*TomcatTest.java,**/*OldVersionsTest.java</grapevine.special-tests>
+    <grapevine.special-tests>**/*ProcessTest.java,**/*TckTest.java,**/*BlockHoundTest.java,**/*BareClasspathTest.java,**/*NoActuatorTest.java,**/*SpringCloudTest.java,**/*TracerTest.java,**/*NativeTlsTest.java,**/*TomcatTest.java,**/*FlywayTest.java,**/*OldVersionsTest.java</grapevine.special-tests>
     <!-- The console shows totals and failures. Stack traces and test output go to surefire-reports. -->
     <grapevine.brief>true</grapevine.brief>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
@@ -715,6 +715,22 @@
                 <additionalClasspathDependency>
                   <groupId>org.springframework.boot</groupId>
                   <artifactId>spring-boot-tomcat</artifactId>
+                  <version>${spring-boot.version}</version>
+                </additionalClasspathDependency>
+              </additionalClasspathDependencies>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- With Flyway and Spring's JDBC support, every other application would start a database. -->
+            <id>flyway</id>
+            <phase>${grapevine.ci.phase}</phase>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <includes>**/*FlywayTest.java</includes>
+              <additionalClasspathDependencies>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-flyway</artifactId>
                   <version>${spring-boot.version}</version>
                 </additionalClasspathDependency>
               </additionalClasspathDependencies>

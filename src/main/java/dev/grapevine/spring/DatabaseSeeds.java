@@ -3,21 +3,31 @@ package dev.grapevine.spring;
 import dev.grapevine.discovery.JdbcSeedRegistry;
 import dev.grapevine.discovery.R2dbcSeedRegistry;
 import dev.grapevine.discovery.SeedRegistry;
+import dev.grapevine.spring.support.PropertyText;
 import io.r2dbc.spi.ConnectionFactory;
+import java.util.List;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.context.ApplicationContext;
 import org.springframework.util.ClassUtils;
 
-/** Selects the registry for the seed {@code database:} from the application's beans. */
+/** Selects the registry for the seed {@code database:} from the application's beans, and has its table created. */
 final class DatabaseSeeds {
 
     private static final String PREFIX = "database:";
 
     /** With a port, it is a host of that name. */
     private static final Pattern SEED = Pattern.compile("(?s)" + PREFIX + "(?!\\d+$).*");
+
+    /** The beans that apply migrations or scripts when they are created. */
+    private static final List<String> INITIALIZERS = List.of(
+            "org.flywaydb.core.Flyway",
+            "org.springframework.boot.flyway.autoconfigure.FlywayMigrationInitializer",
+            "liquibase.integration.spring.SpringLiquibase",
+            "org.springframework.boot.sql.init.AbstractScriptDatabaseInitializer");
 
     private DatabaseSeeds() {}
 
@@ -49,6 +59,16 @@ final class DatabaseSeeds {
                     "A database seed requires a ConnectionFactory (R2DBC) or DataSource (JDBC) bean.");
         }
         return table.isEmpty() ? new JdbcSeedRegistry(dataSource) : new JdbcSeedRegistry(dataSource, table);
+    }
+
+    /** Runs the migrations that create the table. With lazy initialization, they would wait for a request that an unready instance never gets. */
+    static void migrate(List<String> seeds, ApplicationContext context) {
+        if (PropertyText.list(seeds).stream().anyMatch(DatabaseSeeds::matches)) {
+            INITIALIZERS.stream()
+                    .filter(type -> ClassUtils.isPresent(type, context.getClassLoader()))
+                    .forEach(type -> context.getBeansOfType(
+                            ClassUtils.resolveClassName(type, context.getClassLoader()), false, true));
+        }
     }
 
     private static <T> @Nullable T unique(Class<T> type, BeanFactory beans) {

@@ -12,6 +12,7 @@ import dev.grapevine.spring.support.PendingSends;
 import dev.grapevine.spring.support.TransactionTracker;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -124,5 +125,12 @@ public class GrapevineAutoConfiguration {
     @Bean
     GrapevineReadiness grapevineReadiness(Grapevine grapevine, ConfigurableApplicationContext context) {
         return new GrapevineReadiness(grapevine, context);
+    }
+
+    /** Follows the eager beans, since a migration may itself depend on the node. */
+    @Bean
+    SmartInitializingSingleton grapevineSeedMigrations(
+            ObjectProvider<GrapevineConnectionDetails> connection, ApplicationContext context) {
+        return () -> connection.ifUnique(details -> DatabaseSeeds.migrate(details.getSeeds(), context));
     }
 }

@@ -96,6 +96,7 @@ class NodeNoActuatorTest {
                             "grapevineHandlerLifecycle",
                             "grapevineLeases",
                             "grapevineScheduledTasks",
+                            "grapevineSeedMigrations",
                             "grapevineListenerFactory",
                             "grapevineMembershipLifecycle",
                             "grapevineReadiness",
