@@ -4,6 +4,7 @@ import dev.grapevine.membership.Address;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -88,7 +89,8 @@ final class SeedTable {
      */
     private Mono<List<Row>> send(String sql, List<String> parameters) {
         return parameters.stream().allMatch(LITERAL.asMatchPredicate())
-                ? database.execute(sql.replace("?", "'%s'").formatted(parameters.toArray()), List.of())
+                ? database.execute(
+                        String.format(Locale.ROOT, sql.replace("?", "'%s'"), parameters.toArray()), List.of())
                 : database.execute(sql, parameters);
     }
 
