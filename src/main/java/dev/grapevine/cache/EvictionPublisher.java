@@ -85,7 +85,8 @@ final class EvictionPublisher {
         next();
     }
 
-    private void next() {
+    /** Subscribes under the lock, so that batches are published in the order of their numbers. */
+    private synchronized void next() {
         Eviction next = take(false);
         if (next != null) {
             publish(next)
@@ -98,11 +99,19 @@ final class EvictionPublisher {
         }
     }
 
-    private void waited() {
-        synchronized (this) {
-            waiting = false;
-        }
+    private synchronized void waited() {
+        waiting = false;
         next();
+    }
+
+    /** Publishes the pending evictions immediately, and returns the number of the latest. */
+    synchronized long sendPending() {
+        flush().onErrorResume(failure -> failed(failure)
+                        .flatMap(pause -> Mono.delay(pause, scheduler))
+                        .then(Mono.fromRunnable(this::next)))
+                .onErrorComplete()
+                .subscribe();
+        return latest;
     }
 
     private Mono<Duration> failed(Throwable failure) {

@@ -72,6 +72,18 @@ final class EvictionTracker {
         });
     }
 
+    /** Completes when the publisher's eviction of that number has been applied, regardless of earlier gaps. */
+    Mono<Void> awaitReceipt(Origin publisher, long number) {
+        return advances.asFlux()
+                .filter(any -> isReceived(publisher, number))
+                .next()
+                .then();
+    }
+
+    private synchronized boolean isReceived(Origin publisher, long number) {
+        return of(publisher).received >= number;
+    }
+
     private void giveUp(Origin publisher, long number) {
         long covered;
         synchronized (this) {

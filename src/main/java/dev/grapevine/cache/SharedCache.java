@@ -11,6 +11,7 @@ import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -32,7 +33,7 @@ import reactor.core.scheduler.Scheduler;
  * the next instance joins after that, and when a key cannot be decoded. A {@link Load} keeps a value that was read
  * before an eviction out of the cache.
  *
- * <p>This class is thread-safe. No method waits for other instances.
+ * <p>This class is thread-safe. Evicting does not wait for other instances; {@link #awaitPeers} does.
  *
  * @param <K> the type of the keys
  */
@@ -51,6 +52,7 @@ public final class SharedCache<K> {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(SharedCache.class);
+    private static final Duration MIN_TIMEOUT = Duration.ofMillis(1);
 
     private final Grapevine grapevine;
     private final Scheduler scheduler;
@@ -64,6 +66,7 @@ public final class SharedCache<K> {
     private final EvictionPublisher publisher;
     private final LocalEvictor<K> evictor;
     private final EvictionTracker tracker;
+    private final EvictionConfirmer confirmer;
     private final Map<String, SharedCache<?>> registered;
 
     /** Local and remote evictions, by {@link #sequence}. Guards both. */
@@ -102,6 +105,7 @@ public final class SharedCache<K> {
                 topic, scheduler, this::isStopped, () -> grapevine.currentState() == JoinState.LEFT, stats, numbers);
         this.evictor = new LocalEvictor<>(scheduler, evict, clear, stats);
         this.tracker = new EvictionTracker(scheduler, this::missed);
+        this.confirmer = new EvictionConfirmer(grapevine, "grapevine.cache." + name, scheduler, publisher::sendPending);
     }
 
     /**
@@ -235,6 +239,22 @@ public final class SharedCache<K> {
     }
 
     /**
+     * Waits until the other instances have applied the evictions that this instance has made so far, so that a read on
+     * any of them sees the change. Call it once after a bulk of evictions.
+     *
+     * <p>An instance that misses the timeout is not waited for again until it answers in time. Nor are instances that
+     * are leaving or run version 0.4.0, or any in a cluster of more than 257.
+     *
+     * @param timeout the longest wait, which is checked every 50 ms
+     * @return a {@code Mono} that completes when all have confirmed or the timeout has passed, and does not fail
+     */
+    public Mono<Void> awaitPeers(Duration timeout) {
+        return Mono.defer(() -> isStopped()
+                ? Mono.empty()
+                : confirmer.confirm(timeout.compareTo(MIN_TIMEOUT) < 0 ? MIN_TIMEOUT : timeout));
+    }
+
+    /**
      * Evicts a key on the other instances after a new value was put into the local cache.
      *
      * <p>The key is also evicted locally, one to two seconds later.
@@ -342,6 +362,7 @@ public final class SharedCache<K> {
                                     .deliveries()
                                     .doOnNext(this::received),
                             grapevine.membership().doOnNext(membership::changed))
+                    .or(confirmer.serve(tracker).then(Mono.never()))
                     .subscribe(
                             nothing -> {},
                             failure -> LOG.error(

@@ -37,7 +37,7 @@ public final class MicrometerTracing implements GrapevineTracing {
     /** {@code ObservationThreadLocalAccessor.KEY}, whose class needs the context-propagation library. */
     private static final String KEY = "micrometer.observation";
 
-    private static final String INTERNAL_TOPICS = "grapevine.cache.";
+    private static final String CACHES = "grapevine.cache.";
     private static final List<String> INTERNAL_SERVICES = List.of("grapevine.streams", "grapevine.streams.keys");
     private static final PublishConvention PUBLISH = new PublishConvention();
     private static final ProcessConvention PROCESS = new ProcessConvention();
@@ -160,9 +160,8 @@ public final class MicrometerTracing implements GrapevineTracing {
     }
 
     private static boolean isInternal(Destination destination) {
-        return destination.kind() == Destination.Kind.TOPIC
-                ? destination.name().startsWith(INTERNAL_TOPICS)
-                : INTERNAL_SERVICES.contains(destination.name());
+        return destination.name().startsWith(CACHES)
+                || (destination.kind() != Destination.Kind.TOPIC && INTERNAL_SERVICES.contains(destination.name()));
     }
 
     /** The warning names only the class, because the message may quote a received header. */

@@ -30,6 +30,7 @@ final class UnknownPropertyDetector {
     /** Properties that are bound elsewhere. Their packages depend on this one, so they are listed by name. */
     private static final List<String> OTHERS = List.of(
             "grapevine.caches",
+            "grapevine.eviction-wait",
             "grapevine.http.await-sync",
             "grapevine.http.sync-timeout",
             "grapevine.http.excluded-paths",

@@ -1,12 +1,14 @@
 package dev.grapevine.spring.cache;
 
 import dev.grapevine.spring.support.EvictingCall;
+import dev.grapevine.spring.support.TransactionBuffer;
 import dev.grapevine.spring.support.Transactions;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +21,8 @@ import reactor.util.context.ContextView;
 
 /**
  * One call of a method with caching annotations. It gives the cache operations what Spring does not pass to them: the
- * subscriber's Reactor context, which holds the transaction, and the end of the method.
+ * subscriber's Reactor context, which holds the transaction, and the end of the method. That end waits for the other
+ * instances.
  */
 final class CachingCall {
 
@@ -34,8 +37,12 @@ final class CachingCall {
     private @Nullable Set<Eviction> unseen = new LinkedHashSet<>();
     private volatile @Nullable ContextView context;
     private @Nullable EvictingCall evicting;
+    private boolean isAsynchronous;
     private volatile @Nullable EvictingCall cancelled;
-    private volatile boolean leftTransaction;
+    private volatile BooleanSupplier hasLeftTransaction = () -> false;
+
+    /** The caches whose evictions were sent, and are not awaited yet. */
+    private final Set<NamedCache> unconfirmed = new LinkedHashSet<>();
 
     private CachingCall(boolean intercepted) {
         this.intercepted = intercepted;
@@ -61,6 +68,9 @@ final class CachingCall {
             CURRENT.set(outer);
             // For a publisher too, since it may have done its work already and never be subscribed to.
             call.ended(call.evicting);
+            if (call.evicting != null && !call.isAsynchronous) {
+                call.waiter().await(call.takeUnconfirmed());
+            }
         }
     }
 
@@ -74,7 +84,25 @@ final class CachingCall {
     }
 
     private void watchTransaction(@Nullable ContextView subscriber) {
-        Transactions.onSuspension(subscriber, () -> leftTransaction = true);
+        TransactionBuffer buffer = Transactions.current(subscriber);
+        if (buffer != null) {
+            int before = buffer.suspensions();
+            hasLeftTransaction = () -> buffer.suspensions() != before;
+        }
+    }
+
+    private EvictionWaiter waiter() {
+        return caches.get(0).named.waiter();
+    }
+
+    private synchronized List<NamedCache> takeUnconfirmed() {
+        List<NamedCache> taken = List.copyOf(unconfirmed);
+        unconfirmed.clear();
+        return taken;
+    }
+
+    private <T> Mono<T> confirmation() {
+        return Mono.defer(() -> waiter().confirm(takeUnconfirmed())).then(Mono.empty());
     }
 
     /** The context of the latest subscriber; null if the method is not reactive. */
@@ -90,14 +118,22 @@ final class CachingCall {
         if (intercepted) {
             early.add(new Eviction(cache, key));
         } else {
-            cache.evict(key, null);
+            cache.evictDirectly(key);
         }
     }
 
     /** Follows each change. A method that suspended its caller's transaction may have committed its write already. */
-    void changed(NamedCache cache, Object key) {
-        if (leftTransaction) {
+    void changed(NamedCache cache, Object key, boolean isSent) {
+        boolean hasLeft = hasLeftTransaction.getAsBoolean();
+        if (hasLeft) {
             cache.evictNow(key);
+        }
+        if (!intercepted) {
+            cache.waiter().leaveToResponses(cache);
+        } else if (isSent || hasLeft) {
+            synchronized (this) {
+                unconfirmed.add(cache);
+            }
         }
         noteIfUnseen(cache, key);
     }
@@ -116,9 +152,11 @@ final class CachingCall {
     }
 
     private void repeatAfterBlockingTransaction() {
-        if (!Transactions.firstAtEnd(
-                null, end -> takeUnseen().forEach(each -> each.cache().ended(each.key(), end)))) {
+        TransactionBuffer buffer = Transactions.current(null);
+        if (buffer == null) {
             takeUnseen();
+        } else {
+            buffer.addEviction(end -> takeUnseen().forEach(each -> each.cache().ended(each.key(), end)), Mono.empty());
         }
     }
 
@@ -150,12 +188,9 @@ final class CachingCall {
     private void repeatEarlyEvictions() {
         for (Eviction eviction : early) {
             NamedCache cache = eviction.cache();
-            if (caches.stream().anyMatch(used -> used.named.equals(cache) && used.stores())) {
-                cache.evictElsewhere(eviction.key(), context); // keeps the method's own result
-            } else {
-                cache.evict(eviction.key(), context);
-            }
-            changed(cache, eviction.key());
+            boolean keepsResult = caches.stream().anyMatch(used -> used.named.equals(cache) && used.stores());
+            Object key = eviction.key();
+            changed(cache, key, keepsResult ? cache.evictElsewhere(key, context) : cache.evict(key, context));
         }
     }
 
@@ -164,13 +199,16 @@ final class CachingCall {
             return result;
         }
         if (result instanceof CompletionStage<?> stage) {
+            isAsynchronous = true;
             repeatAfterBlockingTransaction();
-            return early.isEmpty() ? stage : stage.whenComplete((value, failure) -> repeatEarlyEvictions());
+            return stage.whenComplete((value, failure) -> repeatEarlyEvictions())
+                    .thenCompose(value -> confirmation().toFuture().thenApply(none -> value));
         }
         ReactiveAdapter adapter = ReactiveAdapterRegistry.getSharedInstance().getAdapter(result.getClass());
         if (adapter == null) {
             return result;
         }
+        isAsynchronous = true;
         repeatAfterBlockingTransaction();
         context = Context.empty();
         if (adapter.isMultiValue()) {
@@ -179,6 +217,7 @@ final class CachingCall {
                 return Flux.from(adapter.toPublisher(result))
                         .doOnTerminate(() -> ended(subscription))
                         .doOnCancel(() -> fluxCancelled(subscription))
+                        .concatWith(confirmation())
                         .contextWrite(subscription::addTo);
             }));
         }
@@ -187,6 +226,8 @@ final class CachingCall {
             return Mono.from(adapter.toPublisher(result))
                     .doOnTerminate(() -> ended(subscription))
                     .doOnCancel(() -> ended(subscription))
+                    .switchIfEmpty(confirmation())
+                    .delayUntil(value -> confirmation())
                     .contextWrite(subscription::addTo);
         }));
     }

@@ -9,6 +9,7 @@ import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.PendingSends;
 import dev.grapevine.spring.support.TransactionTracker;
+import java.time.Duration;
 import java.util.function.Supplier;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -104,18 +105,24 @@ public class GrapevineCacheAutoConfiguration {
      */
     @Configuration(proxyBeanMethods = false)
     @Conditional(Named.class)
-    @EnableConfigurationProperties(GrapevineCacheProperties.class)
+    @EnableConfigurationProperties({GrapevineCacheProperties.class, GrapevineEvictionProperties.class})
+    @Import(EvictionFilterConfiguration.class)
     static class NamedCachesConfiguration {
 
         @Bean
         @ConditionalOnMissingBean
         NamedCaches grapevineNamedCaches(
                 GrapevineCacheProperties properties,
+                GrapevineEvictionProperties eviction,
+                ListableBeanFactory beans,
                 ObjectProvider<SharedCaches> caches,
                 TransactionTracker transactions,
                 @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
             Scheduler timer = application.getIfAvailable(GrapevineCacheAutoConfiguration::threads);
-            return new NamedCaches(caches::getObject, transactions, timer).including(properties.caches());
+            // A simulated node makes no progress while a caller waits for it.
+            Duration wait = beans.containsBean("grapevineSimulatedNode") ? Duration.ZERO : eviction.evictionWait();
+            return new NamedCaches(caches::getObject, transactions, timer, new EvictionWaiter(wait))
+                    .including(properties.caches());
         }
 
         @Bean

@@ -3,6 +3,7 @@ package dev.grapevine.spring.cache;
 import dev.grapevine.cache.SharedCache;
 import dev.grapevine.cache.SharedCache.Load;
 import dev.grapevine.cache.SharedCaches;
+import dev.grapevine.spring.support.TransactionBuffer;
 import dev.grapevine.spring.support.TransactionTracker;
 import dev.grapevine.spring.support.Transactions;
 import dev.grapevine.spring.support.Transactions.End;
@@ -17,12 +18,14 @@ import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.cache.Cache;
 import org.springframework.util.function.SingletonSupplier;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.util.context.ContextView;
 
 /**
  * One name of {@code grapevine.caches}: decides when a local change reaches the cluster. Methods that take a
- * {@code ContextView} accept null for a caller that cannot see its Reactor context.
+ * {@code ContextView} accept null for a caller that cannot see its Reactor context. They return true if the change was
+ * sent, and false if a transaction holds it.
  */
 final class NamedCache {
 
@@ -37,11 +40,20 @@ final class NamedCache {
     private final LongSupplier clock;
     private final TransactionTracker transactions;
     private final SingletonSupplier<SharedCache<Object>> shared;
+    private final EvictionWaiter waiter;
+    private final Mono<Void> confirmation;
     private volatile boolean registered;
 
     /** Asks for no bean yet: the node may depend on a bean that uses the cache. */
-    NamedCache(String name, Supplier<SharedCaches> caches, TransactionTracker transactions, Scheduler timer) {
+    NamedCache(
+            String name,
+            Supplier<SharedCaches> caches,
+            TransactionTracker transactions,
+            Scheduler timer,
+            EvictionWaiter waiter) {
         this.name = name;
+        this.waiter = waiter;
+        this.confirmation = waiter.confirmationOf(this);
         this.timer = timer;
         this.clock = () -> timer.now(TimeUnit.NANOSECONDS);
         this.local = new LocalCaches(name, keys, clock);
@@ -72,6 +84,15 @@ final class NamedCache {
         return timer;
     }
 
+    EvictionWaiter waiter() {
+        return waiter;
+    }
+
+    /** One instance, so that a transaction awaits it once however many keys it evicts. */
+    Mono<Void> confirmation() {
+        return confirmation;
+    }
+
     LocalCaches local() {
         return local;
     }
@@ -98,42 +119,51 @@ final class NamedCache {
     }
 
     /** Stores a new value, and evicts the key from all other caches at the commit. */
-    void replace(Load<Object> load, Cache target, Object key, @Nullable Object value, @Nullable ContextView context) {
+    boolean replace(
+            Load<Object> load, Cache target, Object key, @Nullable Object value, @Nullable ContextView context) {
         learn(key);
         // Puts again at the commit, since a concurrent load may have stored the previous row meanwhile.
         Runnable replace = () -> load.replace(key, () -> {
             local.evictExcept(target.getNativeCache(), key);
             local.write(() -> target.put(key, value));
         });
-        long savepointRollbacks = transactions.savepointRollbacks();
         Consumer<End> atEnd = end -> {
-            // A rollback to a savepoint may have undone the write.
-            if (end == End.COMMITTED && transactions.savepointRollbacks() == savepointRollbacks) {
+            if (end == End.COMMITTED) {
                 replace.run();
             } else {
                 evictNow(key);
             }
         };
-        if (Transactions.firstAtEnd(context, atEnd)) {
+        if (atEnd(context, atEnd)) {
             store(load, target, key, value);
-        } else {
-            repeatIfUnsure(key, context);
-            replace.run();
+            return false;
         }
+        repeatIfUnsure(key, context);
+        replace.run();
+        return true;
     }
 
     /** Evicts a key or {@link #ALL} on all instances: at the end of the transaction, or now if there is none. */
-    void evict(Object key, @Nullable ContextView context) {
-        if (!evictAtEnd(key, context)) {
-            repeatIfUnsure(key, context);
-            evictNow(key);
+    boolean evict(Object key, @Nullable ContextView context) {
+        if (evictAtEnd(key, context)) {
+            return false;
+        }
+        repeatIfUnsure(key, context);
+        evictNow(key);
+        return true;
+    }
+
+    /** Evicts for a call of Spring's {@code Cache}, which does not wait so that a loop of them waits once. */
+    void evictDirectly(Object key) {
+        if (evict(key, null)) {
+            waiter.leaveToResponses(this);
         }
     }
 
     /** Like {@link #evict}, but without a transaction this instance keeps what it holds. */
-    void evictElsewhere(Object key, @Nullable ContextView context) {
+    boolean evictElsewhere(Object key, @Nullable ContextView context) {
         if (evictAtEnd(key, context)) {
-            return;
+            return false;
         }
         repeatIfUnsure(key, context);
         if (key == ALL) {
@@ -141,11 +171,20 @@ final class NamedCache {
         } else {
             shared().evictElsewhere(key);
         }
+        return true;
     }
 
     /** After a rollback too, since the write may have been made outside the transaction. */
     private boolean evictAtEnd(Object key, @Nullable ContextView context) {
-        return Transactions.firstAtEnd(context, end -> evictNow(key));
+        return atEnd(context, end -> evictNow(key));
+    }
+
+    private boolean atEnd(@Nullable ContextView context, Consumer<End> action) {
+        TransactionBuffer buffer = Transactions.current(context);
+        if (buffer != null) {
+            buffer.addEviction(action, confirmation);
+        }
+        return buffer != null;
     }
 
     private void repeatIfUnsure(Object key, @Nullable ContextView context) {
@@ -158,6 +197,7 @@ final class NamedCache {
     void ended(Object key, End end) {
         if (end != End.ROLLED_BACK) {
             evictNow(key);
+            waiter.leaveToResponses(this);
         } else if (key == ALL) {
             local.clear();
         } else {

@@ -28,12 +28,19 @@ final class NamedCaches {
     private final Set<String> missing = ConcurrentHashMap.newKeySet();
 
     private final Function<String, NamedCache> create;
+    private final EvictionWaiter waiter;
 
     /** Spares the creation of a decorator at each {@code getCache}. Weak, since managers replace their caches. */
     private final Map<Cache, Cache> decorated = new ConcurrentReferenceHashMap<>(16, ReferenceType.WEAK);
 
-    NamedCaches(Supplier<SharedCaches> shared, TransactionTracker transactions, Scheduler timer) {
-        this.create = name -> new NamedCache(name, shared, transactions, timer);
+    NamedCaches(
+            Supplier<SharedCaches> shared, TransactionTracker transactions, Scheduler timer, EvictionWaiter waiter) {
+        this.waiter = waiter;
+        this.create = name -> new NamedCache(name, shared, transactions, timer, waiter);
+    }
+
+    EvictionWaiter waiter() {
+        return waiter;
     }
 
     /** Adds the names of one application context. Child contexts share the caches of their parent. */
@@ -102,7 +109,7 @@ final class NamedCaches {
     void reset(CacheManager manager) {
         for (NamedCache cache : caches.values()) {
             cache.local().beforeReset(manager);
-            cache.evict(NamedCache.ALL, null);
+            cache.evictDirectly(NamedCache.ALL);
         }
     }
 

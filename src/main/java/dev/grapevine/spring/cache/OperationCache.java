@@ -47,8 +47,7 @@ final class OperationCache extends SharedCacheDecorator {
     @Override
     public void put(Object key, @Nullable Object value) {
         if (operation instanceof CachePutOperation) {
-            named.replace(load, target, key, value, call.context());
-            call.changed(named, key);
+            call.changed(named, key, named.replace(load, target, key, value, call.context()));
             applied();
         } else {
             named.store(load, target, key, value);
@@ -60,8 +59,7 @@ final class OperationCache extends SharedCacheDecorator {
         if (operation instanceof CacheEvictOperation evict && evict.isBeforeInvocation()) {
             call.evictedBeforeInvocation(named, key);
         } else {
-            named.evict(key, call.context());
-            call.changed(named, key);
+            call.changed(named, key, named.evict(key, call.context()));
         }
         applied();
     }

@@ -43,7 +43,7 @@ class SharedCacheDecorator implements Cache {
 
     /** Called after a key or {@link NamedCache#ALL} was evicted from the target. */
     void evicted(Object key) {
-        named.evict(key, null);
+        named.evictDirectly(key);
     }
 
     @Override

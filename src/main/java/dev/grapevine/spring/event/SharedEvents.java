@@ -1,6 +1,7 @@
 package dev.grapevine.spring.event;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.spring.support.TransactionBuffer;
 import dev.grapevine.spring.support.TransactionTracker;
 import dev.grapevine.spring.support.Transactions;
 import org.jspecify.annotations.Nullable;
@@ -50,12 +51,10 @@ final class SharedEvents implements ApplicationListener<PayloadApplicationEvent<
         if (type != null) {
             EventFrame frame = type.write(event.getPayload());
             ContextView trace = topic.currentTrace();
-            boolean deferred = Transactions.atEnd(event.getSource(), end -> {
-                if (end == Transactions.End.COMMITTED) {
-                    topic.send(frame, trace);
-                }
-            });
-            if (!deferred) {
+            TransactionBuffer buffer = Transactions.current(event.getSource());
+            if (buffer != null) {
+                buffer.addEvent(() -> topic.send(frame, trace));
+            } else {
                 // Not "while one is open": listeners must not be called or skipped depending on the load.
                 topic.send(new EventFrame(frame.name(), frame.payload(), !transactions.hasSeenReactive()), trace);
             }

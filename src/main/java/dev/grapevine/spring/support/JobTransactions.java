@@ -4,12 +4,11 @@ import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.queue.JobOptions;
 import dev.grapevine.queue.PreparedJob;
 import dev.grapevine.queue.WorkQueue;
-import dev.grapevine.spring.support.JobBuffer.Change;
+import dev.grapevine.spring.support.JobBatch.Change;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -50,7 +49,7 @@ public final class JobTransactions {
     public <T> Mono<String> enqueue(WorkQueue<T> queue, T job, JobOptions options) {
         Mono<String> direct = queue.enqueue(job, options);
         return Mono.deferContextual(subscriber -> {
-            JobBuffer buffer = buffer(subscriber);
+            TransactionBuffer buffer = Transactions.current(subscriber);
             return buffer == null
                     ? direct
                     : queue.prepare(job, options)
@@ -72,7 +71,7 @@ public final class JobTransactions {
             WorkQueue<T> queue, Publisher<? extends T> jobs, Function<? super T, JobOptions> options) {
         Flux<String> direct = queue.enqueueAll(jobs, options);
         return Flux.deferContextual(subscriber -> {
-            JobBuffer buffer = buffer(subscriber);
+            TransactionBuffer buffer = Transactions.current(subscriber);
             if (buffer == null) {
                 return direct;
             }
@@ -100,16 +99,16 @@ public final class JobTransactions {
 
     private Mono<String> enqueue(WorkQueue<?> queue, PreparedJob job) {
         return Mono.deferContextual(subscriber -> {
-            JobBuffer buffer = buffer(subscriber);
+            TransactionBuffer buffer = Transactions.current(subscriber);
             return buffer == null
                     ? job.enqueue()
                     : hold(buffer, queue, job, tracing.get().capture(subscriber));
         });
     }
 
-    private static Mono<String> hold(JobBuffer buffer, WorkQueue<?> queue, PreparedJob job, ContextView trace) {
+    private Mono<String> hold(TransactionBuffer buffer, WorkQueue<?> queue, PreparedJob job, ContextView trace) {
         Mono<String> apply = Mono.defer(job::enqueue).contextWrite(trace);
-        return buffer.add(new Change("enqueue", queue.name(), job.id(), job.bytes(), apply, Mono.empty()))
+        return buffer.addJob(new Change("enqueue", queue.name(), job.id(), job.bytes(), apply, Mono.empty()), timeout)
                 ? Mono.just(job.id())
                 : apply;
     }
@@ -141,12 +140,8 @@ public final class JobTransactions {
     private Mono<Boolean> change(String method, String queue, String id, Mono<Boolean> call, Mono<?> ifCancelled) {
         Change change = new Change(method, queue, Objects.requireNonNull(id, "id"), CHANGE_BYTES, call, ifCancelled);
         return Mono.deferContextual(subscriber -> {
-            JobBuffer buffer = buffer(subscriber);
-            return buffer != null && buffer.add(change) ? Mono.just(true) : call;
+            TransactionBuffer buffer = Transactions.current(subscriber);
+            return buffer != null && buffer.addJob(change, timeout) ? Mono.just(true) : call;
         });
-    }
-
-    private @Nullable JobBuffer buffer(ContextView subscriber) {
-        return Transactions.PRESENT ? JobSynchronizations.current(subscriber, timeout) : null;
     }
 }

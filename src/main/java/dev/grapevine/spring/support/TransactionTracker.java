@@ -6,12 +6,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.WeakHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeansException;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.beans.factory.HierarchicalBeanFactory;
@@ -23,10 +21,11 @@ import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionalOperator;
+import reactor.core.publisher.Mono;
 
 /**
  * Tracks the open reactive transactions of the application. A plain method call cannot see the Reactor {@code Context},
- * so it may be part of any of them. Also counts rollbacks to savepoints, which a reactive synchronization is not
+ * so it may be part of any of them. Also reports rollbacks to savepoints, which a reactive synchronization is not
  * notified of.
  */
 public final class TransactionTracker implements BeanPostProcessor, BeanFactoryAware, PriorityOrdered {
@@ -40,7 +39,6 @@ public final class TransactionTracker implements BeanPostProcessor, BeanFactoryA
     /** One instance, so that a transaction runs it once however many events it has. */
     private final Consumer<End> runEarly = this::runActionsOfCommitting;
 
-    private final AtomicLong savepointRollbacks = new AtomicLong();
     private volatile boolean used;
 
     /**
@@ -58,15 +56,6 @@ public final class TransactionTracker implements BeanPostProcessor, BeanFactoryA
      */
     public boolean hasSeenReactive() {
         return root.used;
-    }
-
-    /**
-     * Counts the rollbacks of nested transactions, blocking ones included.
-     *
-     * @return the count since the start
-     */
-    public long savepointRollbacks() {
-        return root.savepointRollbacks.get();
     }
 
     /**
@@ -95,8 +84,10 @@ public final class TransactionTracker implements BeanPostProcessor, BeanFactoryA
      * @param source the source of the event, which {@code TransactionalEventPublisher} sets to the transaction's context
      */
     public void runActionsBeforeEvent(Object source) {
-        if (hasSeenReactive() && source instanceof TransactionContext) {
-            Transactions.firstAtEnd(source, root.runEarly);
+        TransactionBuffer buffer =
+                hasSeenReactive() && source instanceof TransactionContext ? Transactions.current(source) : null;
+        if (buffer != null) {
+            buffer.addEviction(root.runEarly, Mono.empty());
         }
     }
 
@@ -164,8 +155,16 @@ public final class TransactionTracker implements BeanPostProcessor, BeanFactoryA
     /** A class of its own, since spring-tx is optional. */
     private record Listener(TransactionTracker tracker, boolean reactive) implements TransactionExecutionListener {
 
+        /** The manager of an operator need not be a bean, and the interface does not expose it. */
+        private static final PrivateField MANAGER = new PrivateField(
+                "transactionManager",
+                "savepoints and evictions in its transactions are missed unless its manager is a bean");
+
         static void attach(Object bean, TransactionTracker tracker) {
-            Object manager = bean instanceof TransactionalOperator ? managerOf(bean) : bean;
+            boolean isSpringOperator = bean instanceof TransactionalOperator
+                    && bean.getClass().getName().startsWith("org.springframework.")
+                    && !bean.getClass().getName().contains("$");
+            Object manager = isSpringOperator ? MANAGER.read(bean, Object.class) : bean;
             if (manager instanceof ConfigurableTransactionManager configurable) {
                 List<TransactionExecutionListener> listeners =
                         new ArrayList<>(configurable.getTransactionExecutionListeners());
@@ -175,14 +174,6 @@ public final class TransactionTracker implements BeanPostProcessor, BeanFactoryA
                     configurable.setTransactionExecutionListeners(listeners);
                 }
             }
-        }
-
-        /** The manager of an operator need not be a bean, and the interface does not expose it. */
-        private static @Nullable Object managerOf(Object operator) {
-            DirectFieldAccessor fields = new DirectFieldAccessor(operator);
-            return fields.isReadableProperty("transactionManager")
-                    ? fields.getPropertyValue("transactionManager")
-                    : null;
         }
 
         @Override
@@ -205,7 +196,6 @@ public final class TransactionTracker implements BeanPostProcessor, BeanFactoryA
         @Override
         public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
             if (transaction.isNested()) {
-                tracker.savepointRollbacks.incrementAndGet();
                 R2dbcSavepoints.rolledBack(transaction);
             }
             tracker.ended(transaction, failure == null ? End.ROLLED_BACK : End.UNKNOWN);

@@ -1,22 +1,18 @@
 package dev.grapevine.spring.support;
 
 import java.util.Objects;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationEventPublisher;
-import org.springframework.core.Ordered;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionContextManager;
+import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
-import reactor.util.context.ContextView;
 
-/** Transaction synchronization for events and caches. Spring's transaction support is optional. */
+/** The transactions that jobs, events and evictions follow. Spring's transaction support is optional. */
 public final class Transactions {
 
     /** The outcome of a transaction. */
@@ -36,42 +32,15 @@ public final class Transactions {
     private Transactions() {}
 
     /**
-     * Registers an action for the end of the current transaction: that of this thread, or else the reactive one of the
-     * scope.
+     * Returns the buffer of the scope's reactive transaction, or else of this thread's transaction.
      *
      * @param scope a Reactor {@code ContextView}, or the source of an event, which Spring's
      *     {@code TransactionalEventPublisher} sets to the transaction's context. Anything else reveals no reactive
      *     transaction
-     * @param action receives the outcome
-     * @return false if no transaction was found; the action is then never called
+     * @return the buffer, or null if no transaction was found
      */
-    public static boolean atEnd(@Nullable Object scope, Consumer<End> action) {
-        return PRESENT && Present.register(scope, Ordered.LOWEST_PRECEDENCE, action, null);
-    }
-
-    /**
-     * Like {@link #atEnd}, but the action precedes the ones registered there, and the application's by default. Events
-     * thus follow all evictions of their transaction.
-     *
-     * @param scope as for {@link #atEnd}
-     * @param action receives the outcome
-     * @return false if no transaction was found; the action is then never called
-     */
-    public static boolean firstAtEnd(@Nullable Object scope, Consumer<End> action) {
-        return PRESENT && Present.register(scope, Ordered.LOWEST_PRECEDENCE - 1, action, null);
-    }
-
-    /**
-     * Registers an action for each suspension of the current transaction, if there is one. What runs meanwhile does
-     * not share its outcome.
-     *
-     * @param scope as for {@link #atEnd}
-     * @param action called when the transaction is suspended
-     */
-    public static void onSuspension(@Nullable Object scope, Runnable action) {
-        if (PRESENT) {
-            Present.register(scope, Ordered.LOWEST_PRECEDENCE, end -> {}, action);
-        }
+    public static @Nullable TransactionBuffer current(@Nullable Object scope) {
+        return PRESENT ? BufferSynchronizations.current(scope) : null;
     }
 
     /**
@@ -88,86 +57,8 @@ public final class Transactions {
         }
     }
 
-    static End end(int status) {
-        return switch (status) {
-            case TransactionSynchronization.STATUS_COMMITTED -> End.COMMITTED;
-            case TransactionSynchronization.STATUS_ROLLED_BACK -> End.ROLLED_BACK;
-            default -> End.UNKNOWN;
-        };
-    }
-
     /** A class of its own, since spring-tx is optional. */
     private static final class Present {
-
-        static boolean register(@Nullable Object scope, int order, Consumer<End> action, @Nullable Runnable suspended) {
-            if (TransactionSynchronizationManager.isSynchronizationActive()
-                    && TransactionSynchronizationManager.isActualTransactionActive()) {
-                TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-                    @Override
-                    public int getOrder() {
-                        return order;
-                    }
-
-                    @Override
-                    public void suspend() {
-                        if (suspended != null) {
-                            suspended.run();
-                        }
-                    }
-
-                    @Override
-                    public void afterCompletion(int status) {
-                        action.accept(end(status));
-                    }
-                });
-                return true;
-            }
-            Object source =
-                    scope instanceof ContextView view ? view.getOrDefault(TransactionContext.class, null) : scope;
-            if (!(source instanceof TransactionContext context)) {
-                return false;
-            }
-            synchronized (context) { // the branches of a flatMap share it, and it is not thread-safe
-                return register(reactive(context), new ReactiveAction(order, action, suspended));
-            }
-        }
-
-        private static boolean register(
-                org.springframework.transaction.reactive.TransactionSynchronizationManager transaction,
-                ReactiveAction action) {
-            if (!transaction.isSynchronizationActive() || !transaction.isActualTransactionActive()) {
-                return false;
-            }
-            transaction.registerSynchronization(action);
-            return true;
-        }
-
-        /** Spring keeps synchronizations in a set, so an action that is registered again runs once. */
-        private record ReactiveAction(
-                int order, Consumer<End> action, @Nullable Runnable suspended)
-                implements org.springframework.transaction.reactive.TransactionSynchronization, Ordered {
-
-            @Override
-            public int getOrder() {
-                return order;
-            }
-
-            @Override
-            public Mono<Void> suspend() {
-                return suspended == null ? Mono.empty() : Mono.fromRunnable(suspended);
-            }
-
-            @Override
-            public Mono<Void> afterCompletion(int status) {
-                return Mono.deferContextual(context ->
-                        Mono.fromRunnable(() -> EvictingCall.runIn(context, () -> action.accept(end(status)))));
-            }
-        }
-
-        private static org.springframework.transaction.reactive.TransactionSynchronizationManager reactive(
-                TransactionContext context) {
-            return new org.springframework.transaction.reactive.TransactionSynchronizationManager(context);
-        }
 
         /**
          * Uses a synthetic transaction as the event's source. It is not bound to the thread, so ordinary listeners do
@@ -177,7 +68,7 @@ public final class Transactions {
             TransactionContext context = Objects.requireNonNull(TransactionContextManager.currentContext()
                     .contextWrite(TransactionContextManager.createTransactionContext())
                     .block());
-            var transaction = reactive(context);
+            var transaction = new TransactionSynchronizationManager(context);
             transaction.initSynchronization();
             transaction.setActualTransactionActive(true);
             publisher.publishEvent(event.apply(context));

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** Waits for the node during startup. A simulated node needs a waiter that advances virtual time. */
 @FunctionalInterface
@@ -15,6 +16,16 @@ public interface Waiter {
      * @param step the step
      */
     void await(Mono<Void> step);
+
+    /** {@return whether this thread is neither one of Reactor's non-blocking ones nor an event loop of Netty, shaded or not} */
+    static boolean mayBlock() {
+        for (Class<?> type = Thread.currentThread().getClass(); type != null; type = type.getSuperclass()) {
+            if (type.getName().endsWith(".FastThreadLocalThread")) {
+                return false;
+            }
+        }
+        return !Schedulers.isInNonBlockingThread();
+    }
 
     /**
      * Subscribes to a step and blocks until it terminates or the timeout has passed. The step then continues.

@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.spring.event.RemoteEvent;
 import dev.grapevine.spring.event.SharedEvent;
+import dev.grapevine.spring.support.TransactionBuffer;
 import dev.grapevine.spring.support.Transactions;
 import io.r2dbc.spi.ConnectionFactories;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -80,9 +82,10 @@ class EventsFollowEvictionsTest {
     void evictionsPrecedeEventsAtTheEndOfAReactiveTransaction() {
         List<String> order = new ArrayList<>();
         Mono<Void> work = Mono.deferContextual(context -> Mono.fromRunnable(() -> {
-            Transactions.atEnd(context, end -> order.add("event"));
-            Transactions.firstAtEnd(context, end -> order.add("first eviction"));
-            Transactions.firstAtEnd(context, end -> order.add("second eviction"));
+            TransactionBuffer buffer = Objects.requireNonNull(Transactions.current(context));
+            buffer.addEvent(() -> order.add("event"));
+            buffer.addEviction(end -> order.add("first eviction"), Mono.empty());
+            buffer.addEviction(end -> order.add("second eviction"), Mono.empty());
         }));
 
         TransactionalOperator.create(new R2dbcTransactionManager(ConnectionFactories.get("r2dbc:h2:mem:///order")))
@@ -168,7 +171,7 @@ class EventsFollowEvictionsTest {
                 })
                 .then(publish("tea"))
                 .then(Mono.deferContextual(context -> {
-                    Transactions.atEnd(context, end -> linger());
+                    Objects.requireNonNull(Transactions.current(context)).addEvent(() -> linger());
                     return Mono.empty();
                 }));
 

@@ -258,8 +258,7 @@ class R2dbcTransactionsTest {
     }
 
     @Test
-    void anEventThatIsRolledBackToASavepointReachesLocalAndRemoteListenersAlike() {
-        List<String> local = applications.here.getBean(Listeners.class).calls();
+    void anEventThatIsRolledBackToASavepointIsNotSent() {
         List<String> remote = applications.there.getBean(Listeners.class).calls();
         TransactionalOperator nested = TransactionalOperator.create(
                 applications.here.getBean(R2dbcTransactionManager.class),
@@ -268,10 +267,15 @@ class R2dbcTransactionsTest {
                 .publishEvent(new Changed("nested"))
                 .then(Mono.error(new IllegalStateException()));
 
-        new Open(Demarcation.OPERATOR, nested.transactional(failing).onErrorComplete()).commit();
+        Mono<Void> later = new TransactionalEventPublisher(applications.here).publishEvent(new Changed("later"));
 
-        assertThat(local).contains("after commit: nested");
-        await(() -> remote.contains("after commit: nested"));
+        new Open(
+                        Demarcation.OPERATOR,
+                        nested.transactional(failing).onErrorComplete().then(later))
+                .commit();
+
+        await(() -> remote.contains("after commit: later"));
+        assertThat(remote).doesNotContain("nested", "after commit: nested");
     }
 
     record Changed(String what) {}

@@ -20,16 +20,20 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.reactivestreams.Publisher;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.transaction.TransactionSystemException;
+import org.springframework.transaction.reactive.GenericReactiveTransaction;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -337,6 +341,83 @@ class JobTransactionsTest {
         StepVerifier.create(reactive(PROPAGATION_REQUIRED, work)).expectError().verify(SOON);
 
         assertThat(calls).containsExactly("a", "after commit");
+    }
+
+    private Mono<Void> changeEverything(String name) {
+        return Mono.deferContextual(context -> {
+            TransactionBuffer buffer = Objects.requireNonNull(Transactions.current(context));
+            buffer.addEvent(() -> calls.add("event " + name));
+            buffer.addEviction(end -> calls.add("eviction " + name + " " + end), Mono.empty());
+            return enqueue("job " + name).then();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRollbackToASavepointAppliesToEventsAndEvictionsLikeToJobs(boolean isReactive) {
+        if (isReactive) {
+            new TransactionTracker().postProcessAfterInitialization(r2dbc, "transactions");
+            Mono<Void> work = changeEverything("a")
+                    .then(failing(PROPAGATION_NESTED, changeEverything("b")))
+                    .then(reactive(PROPAGATION_NESTED, changeEverything("c")));
+            reactive(PROPAGATION_REQUIRED, work).block(SOON);
+        } else {
+            blocking(PROPAGATION_REQUIRED, () -> {
+                changeEverything("a").block();
+                rolledBack(PROPAGATION_NESTED, () -> changeEverything("b").block());
+                blocking(PROPAGATION_NESTED, () -> changeEverything("c").block());
+            });
+        }
+
+        assertThat(calls)
+                .containsExactly(
+                        "eviction a COMMITTED",
+                        "eviction b ROLLED_BACK",
+                        "eviction c COMMITTED",
+                        "event a",
+                        "event c",
+                        "job a",
+                        "job c");
+        assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
+    }
+
+    @Test
+    void aTransactionAwaitsTheConfirmationOfItsEvictionsOnce() {
+        Sinks.Empty<Void> confirmed = Sinks.empty();
+        Mono<Void> wait = confirmed.asMono().doOnSubscribe(subscription -> calls.add("wait"));
+        Flux<Object> work = Flux.range(1, 2)
+                .flatMap(key -> Mono.deferContextual(context -> {
+                    Objects.requireNonNull(Transactions.current(context))
+                            .addEviction(end -> calls.add("evict " + key), wait);
+                    return Mono.empty();
+                }));
+
+        CompletableFuture<Void> done = reactive(PROPAGATION_REQUIRED, work).toFuture();
+
+        assertThat(calls).containsExactly("evict 1", "evict 2", "wait");
+        assertThat(done).isNotDone();
+        confirmed.tryEmitEmpty().orThrow();
+        assertThat(done).isCompleted();
+    }
+
+    @Test
+    void aFailingEvictionSparesTheEventsAndJobs(CapturedOutput log) {
+        blocking(PROPAGATION_REQUIRED, () -> {
+            Objects.requireNonNull(Transactions.current(null))
+                    .addEviction(end -> Integer.parseInt("no cache"), Mono.empty());
+            changeEverything("a").block();
+        });
+
+        assertThat(calls).containsExactly("eviction a COMMITTED", "event a", "job a");
+        assertThat(log).containsPattern("ERROR.*failed after its transaction");
+    }
+
+    @Test
+    void aMissingPrivateFieldOfSpringIsLoggedAsAnError(CapturedOutput log) {
+        R2dbcSavepoints.rolledBack(
+                new GenericReactiveTransaction("nested", new Object(), true, false, true, false, false, null));
+
+        assertThat(log).containsPattern("ERROR.*lacks the field 'savepointName'.*does not withdraw jobs and events");
     }
 
     private void blocking(int propagation, Runnable work) {

@@ -1,26 +1,22 @@
 package dev.grapevine.spring.support;
 
 import dev.grapevine.internal.LogSanitizer;
-import dev.grapevine.queue.BacklogFullException;
 import dev.grapevine.replicated.NotConfirmedException;
-import dev.grapevine.spring.support.Transactions.End;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Holds one transaction's changes to work queues until it ends. Thread-safe. */
-final class JobBuffer {
+/** Makes the calls of work queues that a committed transaction has held. */
+final class JobBatch {
 
-    private static final Logger LOG = LoggerFactory.getLogger(JobBuffer.class);
-    private static final long MAX_BYTES = 64 << 20;
+    private static final Logger LOG = LoggerFactory.getLogger(JobBatch.class);
     private static final int MAX_IN_FLIGHT = 4_096;
     private static final int MAX_LOGGED = 100;
 
@@ -32,7 +28,8 @@ final class JobBuffer {
      * @param apply makes the call on subscription
      * @param ifCancelled replaces the call if the transaction goes on to cancel the job, which must not start meanwhile
      */
-    record Change(String method, String queue, String id, long bytes, Mono<?> apply, Mono<?> ifCancelled) {
+    record Change(String method, String queue, String id, long bytes, Mono<?> apply, Mono<?> ifCancelled)
+            implements TransactionBuffer.Entry {
 
         private Change cancelled() {
             return new Change(method, queue, id, bytes, ifCancelled, ifCancelled);
@@ -46,58 +43,11 @@ final class JobBuffer {
 
     private record Failure(Change change, Throwable error) {}
 
-    private List<Change> changes = new ArrayList<>();
-    private long bytes;
-    private @Nullable End end;
-
-    /**
-     * Holds a change.
-     *
-     * @return false if the transaction has committed meanwhile, so that the caller must apply the change
-     */
-    synchronized boolean add(Change change) {
-        if (end == End.COMMITTED) {
-            return false;
-        }
-        if (end != null) {
-            throw new IllegalStateException("Cannot " + change + ": its transaction has ended without a commit");
-        }
-        if (bytes + change.bytes() > MAX_BYTES) {
-            throw new BacklogFullException("Cannot " + change + ": its transaction already holds " + changes.size()
-                    + " jobs, and the limit is 64 MiB. Use several transactions, or call enqueueAll after the commit");
-        }
-        changes.add(change);
-        bytes += change.bytes();
-        return true;
-    }
-
-    synchronized int size() {
-        return changes.size();
-    }
-
-    /** Discards the changes that were added since the buffer had the given size. */
-    synchronized void truncate(int size) {
-        while (changes.size() > size) {
-            bytes -= changes.remove(changes.size() - 1).bytes();
-        }
-    }
-
-    /**
-     * Ends the buffer. After a commit, the result applies the changes in order. It logs failures instead of signalling
-     * them, since an error would be taken for a rollback and make Spring skip other after-commit callbacks.
-     */
-    synchronized Mono<Void> end(End outcome) {
-        List<Change> held = changes;
-        changes = new ArrayList<>();
-        end = end == null ? outcome : end;
-        if (outcome == End.UNKNOWN && !held.isEmpty()) {
-            LOG.error("The outcome of a transaction is unknown, so these calls were not made: {}", describe(held));
-        }
-        return outcome == End.COMMITTED && !held.isEmpty() ? apply(withoutCancelledJobs(held)) : Mono.empty();
-    }
+    private JobBatch() {}
 
     /** The cancellations remain, since a job with the same id may be older than the transaction. */
-    private static List<Change> withoutCancelledJobs(List<Change> held) {
+    private static List<Change> withoutCancelledJobs(List<Change> changes) {
+        List<Change> held = new ArrayList<>(changes);
         Set<List<String>> cancelled = new HashSet<>();
         for (int i = held.size() - 1; i >= 0; i--) {
             Change change = held.get(i);
@@ -112,9 +62,9 @@ final class JobBuffer {
     }
 
     /** Calls of one method are pipelined. Others wait, so that a cancel and an enqueue of one id keep their order. */
-    private static Mono<Void> apply(List<Change> held) {
+    static Mono<Void> apply(List<Change> held) {
         var failures = new ConcurrentLinkedQueue<Failure>();
-        return Flux.fromIterable(held)
+        return Flux.fromIterable(withoutCancelledJobs(held))
                 .bufferUntilChanged(Change::method)
                 .concatMap(run -> Flux.fromIterable(run)
                         .flatMap(
@@ -143,7 +93,7 @@ final class JobBuffer {
         });
     }
 
-    private static String describe(List<Change> changes) {
+    static String describe(List<Change> changes) {
         String more = changes.size() > MAX_LOGGED ? " and " + (changes.size() - MAX_LOGGED) + " more" : "";
         return changes.stream().limit(MAX_LOGGED).map(Change::toString).collect(Collectors.joining(", ", "", more));
     }
