@@ -1379,6 +1379,11 @@
           <scope>test</scope>
         </dependency>
         <dependency>
+          <groupId>org.springframework.data</groupId>
+          <artifactId>spring-data-redis</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <groupId>org.redisson</groupId>
           <artifactId>redisson</artifactId>
           <version>${redisson.version}</version>
