@@ -10,13 +10,17 @@ import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.PendingSends;
 import dev.grapevine.spring.support.TransactionTracker;
+import dev.grapevine.spring.support.UnquotingBindHandler;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.SearchStrategy;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.ApplicationContext;
@@ -24,6 +28,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.ImportRuntimeHints;
+import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 
 /**
@@ -36,6 +42,7 @@ import org.springframework.core.env.Environment;
 @Conditional(OnEnabled.class)
 @EnableConfigurationProperties({GrapevineProperties.class, GrapevineTlsProperties.class})
 @Import(TransactionTracker.class)
+@ImportRuntimeHints(PropertyMetadata.class)
 public class GrapevineAutoConfiguration {
 
     /**
@@ -46,6 +53,18 @@ public class GrapevineAutoConfiguration {
 
     /** Creates the configuration; Spring calls this. */
     public GrapevineAutoConfiguration() {}
+
+    /** Runs before any property is bound, since a warning may explain why binding fails. */
+    @Bean
+    static BeanFactoryPostProcessor grapevinePropertyInspector(Environment environment) {
+        return beans -> PropertyInspector.warn(environment);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static ConfigurationPropertiesBindHandlerAdvisor grapevineUnquotingAdvisor(Environment environment) {
+        return handler -> new UnquotingBindHandler(handler, environment);
+    }
 
     @Bean
     @ConditionalOnMissingBean

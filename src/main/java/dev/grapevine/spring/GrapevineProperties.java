@@ -467,12 +467,10 @@ public record GrapevineProperties(
             @DefaultValue("0") DataSize topicBytesPerSecond) {
 
         TuningSettings toSettings() {
-            long budget = PropertyValidator.warnIfTiny("grapevine.gossip.bytes-per-second", bytesPerSecond)
-                    .toBytes();
+            long budget = bytesPerSecond.toBytes();
             PropertyValidator.valid("grapevine.gossip.bytes-per-second", bytesPerSecond, () -> TuningSettings.defaults()
                     .withBytesPerSecond(budget));
-            long topics = PropertyValidator.warnIfTiny("grapevine.gossip.topic-bytes-per-second", topicBytesPerSecond)
-                    .toBytes();
+            long topics = topicBytesPerSecond.toBytes();
             PropertyValidator.valid(
                     "grapevine.gossip.topic-bytes-per-second", topicBytesPerSecond, () -> TuningSettings.defaults()
                             .withTopicBytesPerSecond(topics));

@@ -2,6 +2,7 @@ package dev.grapevine.spring;
 
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.spring.support.OnEnabled;
+import dev.grapevine.spring.support.UnquotingBindHandler;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.ApplicationContext;
@@ -17,7 +18,7 @@ import org.springframework.util.ClassUtils;
 @Conditional(OnEnabled.class)
 public class GrapevineTracingAutoConfiguration {
 
-    static final String ENABLED = "grapevine.tracing.enabled";
+    private static final String ENABLED = "grapevine.tracing.enabled";
 
     /** Creates the configuration; Spring calls this. */
     public GrapevineTracingAutoConfiguration() {}
@@ -26,7 +27,8 @@ public class GrapevineTracingAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     GrapevineTracing grapevineTracing(ApplicationContext context) {
-        boolean isWanted = context.getEnvironment().getProperty(ENABLED, Boolean.class, true)
+        boolean isWanted = UnquotingBindHandler.bind(context.getEnvironment(), ENABLED, Boolean.class)
+                        .orElseGet(() -> true)
                 && ClassUtils.isPresent("io.micrometer.tracing.Tracer", context.getClassLoader());
         return isWanted ? DeferredTracing.of(context) : GrapevineTracing.NONE;
     }

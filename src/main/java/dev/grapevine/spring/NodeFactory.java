@@ -6,13 +6,13 @@ import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.spring.support.PropertyText;
+import dev.grapevine.spring.support.UnquotingBindHandler;
 import dev.grapevine.tls.Tls;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.core.env.Environment;
 import org.springframework.util.unit.DataSize;
@@ -23,10 +23,10 @@ final class NodeFactory {
     private static final String SEEDS = "grapevine.seeds";
 
     /** These properties are bound here, because {@link GrapevineProperties} is a public record and cannot grow. */
-    static final String STATE_BUDGET = "grapevine.state.budget";
+    private static final String STATE_BUDGET = "grapevine.state.budget";
 
-    static final String SHUTDOWN_TIMEOUT = "grapevine.shutdown-timeout";
-    static final String MAX_PEERS = "grapevine.max-peers";
+    private static final String SHUTDOWN_TIMEOUT = "grapevine.shutdown-timeout";
+    private static final String MAX_PEERS = "grapevine.max-peers";
 
     private final GrapevineProperties properties;
     private final Environment environment;
@@ -61,24 +61,20 @@ final class NodeFactory {
         builder.links(properties.links().toLimits())
                 .settings(properties.toSettings())
                 .tls(tls);
-        Binder.get(environment)
-                .bind("grapevine.drain-timeout", Duration.class)
+        UnquotingBindHandler.bind(environment, "grapevine.drain-timeout", Duration.class)
                 .map(timeout -> PropertyValidator.atLeast("grapevine.drain-timeout", timeout, Duration.ZERO))
                 .ifBound(builder::drainTimeout);
-        Binder.get(environment)
-                .bind(SHUTDOWN_TIMEOUT, Duration.class)
+        UnquotingBindHandler.bind(environment, SHUTDOWN_TIMEOUT, Duration.class)
                 .ifBound(timeout ->
                         PropertyValidator.valid(SHUTDOWN_TIMEOUT, timeout, () -> builder.shutdownTimeout(timeout)));
         DataSize backlog = properties.topics().backlog();
         if (backlog != null) {
             PropertyValidator.valid("grapevine.topics.backlog", backlog, () -> builder.backlogBytes(backlog.toBytes()));
         }
-        Binder.get(environment)
-                .bind(STATE_BUDGET, DataSize.class)
+        UnquotingBindHandler.bind(environment, STATE_BUDGET, DataSize.class)
                 .ifBound(budget ->
                         PropertyValidator.valid(STATE_BUDGET, budget, () -> builder.stateBudget(budget.toBytes())));
-        Binder.get(environment)
-                .bind(MAX_PEERS, Integer.class)
+        UnquotingBindHandler.bind(environment, MAX_PEERS, Integer.class)
                 .map(peers -> PropertyValidator.atLeast(MAX_PEERS, peers, 1))
                 .ifBound(peers -> builder.settings(node -> node.withOverlay(overlay -> overlay.withMaxPeers(peers))));
         StorageConfigurer.configure(builder, properties.storage());
@@ -89,23 +85,23 @@ final class NodeFactory {
     }
 
     private void describe(GrapevineBuilder builder) {
-        String bind = PropertyText.text(properties.bind());
+        String bind = properties.bind();
         PropertyValidator.valid("grapevine.bind", bind, () -> {
             AddressValidator.check(bind, "0.0.0.0");
             builder.bind(bind);
         });
-        String advertise = PropertyText.text(properties.advertise());
-        if (!advertise.isEmpty()) {
+        String advertise = properties.advertise();
+        if (advertise != null && !advertise.isEmpty()) {
             PropertyValidator.valid("grapevine.advertise", advertise, () -> {
                 AddressValidator.check(advertise, "host");
                 builder.advertise(advertise);
             });
         }
-        String name = PropertyText.text(properties.name());
-        if (!name.isEmpty()) {
+        String name = properties.name();
+        if (name != null && !name.isEmpty()) {
             PropertyValidator.valid("grapevine.name", name, () -> builder.name(name));
         }
-        String zone = PropertyText.text(properties.zone());
+        String zone = properties.zone();
         PropertyValidator.valid("grapevine.zone", zone, () -> builder.zone(zone));
         @Nullable Integer expected = properties.expectedMembers();
         if (expected != null) {
@@ -150,8 +146,8 @@ final class NodeFactory {
     }
 
     private String cluster() {
-        String cluster = PropertyText.text(properties.cluster());
-        if (cluster.isEmpty()) {
+        String cluster = properties.cluster();
+        if (cluster == null || cluster.isEmpty()) {
             cluster = PropertyText.text(environment.getProperty("spring.application.name"));
         }
         if (cluster.isEmpty()) {

@@ -1,8 +1,6 @@
 package dev.grapevine.spring;
 
 import java.time.Duration;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.util.unit.DataSize;
 
@@ -10,8 +8,6 @@ import org.springframework.util.unit.DataSize;
  * Validates property values. Errors give the full property name, and Spring Boot reports them without a stack trace.
  */
 final class PropertyValidator {
-
-    private static final Logger log = LoggerFactory.getLogger(PropertyValidator.class);
 
     private PropertyValidator() {}
 
@@ -43,29 +39,15 @@ final class PropertyValidator {
         return value;
     }
 
-    /** Warns of sizes below 1 KB. A number without a unit means bytes, which is rarely intended for a value like 8. */
-    static DataSize warnIfTiny(String property, DataSize value) {
-        long bytes = value.toBytes();
-        if (bytes > 0 && bytes < 1 << 10) {
-            log.warn(
-                    "{} is only {} bytes. If you intended a larger size, add a unit: {}KB or {}MB.",
-                    property,
-                    bytes,
-                    bytes,
-                    bytes);
-        }
-        return value;
-    }
-
     static long positive(String property, DataSize value) {
-        if (warnIfTiny(property, value).toBytes() < 1) {
+        if (value.toBytes() < 1) {
             throw invalid(property, value, "It must be at least 1 byte.");
         }
         return value.toBytes();
     }
 
     static int between(String property, DataSize value, long min, long max) {
-        if (warnIfTiny(property, value).toBytes() < min || value.toBytes() > max) {
+        if (value.toBytes() < min || value.toBytes() > max) {
             throw invalid(property, value, "It must be at least " + min + " and at most " + max + " bytes.");
         }
         return (int) value.toBytes();

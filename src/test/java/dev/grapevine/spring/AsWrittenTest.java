@@ -81,6 +81,29 @@ class AsWrittenTest {
     }
 
     @Test
+    void valuesOfEveryTypeMayBeQuoted() {
+        try (ConfigurableApplicationContext context = run(
+                "GRAPEVINE_CLUSTER=orders",
+                "GRAPEVINE_ENABLED='true'",
+                "GRAPEVINE_BIND='127.0.0.1:0'",
+                "GRAPEVINE_ZONE='a'",
+                "GRAPEVINE_EXPECTED_MEMBERS='3'",
+                "GRAPEVINE_MAX_PEERS='40'",
+                "GRAPEVINE_STATE_BUDGET='8MB'",
+                "GRAPEVINE_DRAIN_TIMEOUT='1s'",
+                "GRAPEVINE_SHUTDOWN_TIMEOUT='10s'")) {
+            Grapevine node = context.getBean(Grapevine.class);
+            assertThat(node.self().zone()).isEqualTo("a");
+            assertThat(node.currentQuorum().expected()).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void aMissingUnitIsReportedBeforeTheFailureThatItCauses(CapturedOutput output) {
+        assertFails(output, "Write 5s or 5ms.", "GRAPEVINE_MEMBERSHIP_PROBE_INTERVAL=5", "GRAPEVINE_CLUSTER=orders");
+    }
+
+    @Test
     void aPropertyThatDoesNotExistIsNamedInTheLog(CapturedOutput output) {
         run("GRAPEVINE_CLUSTER=orders", "GRAPEVINE_CLUSTR=orders", "GRAPEVINE_BIND_PORT=7947")
                 .close();

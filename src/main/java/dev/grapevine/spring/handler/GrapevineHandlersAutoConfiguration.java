@@ -15,6 +15,7 @@ import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.PropertyText;
 import dev.grapevine.spring.support.ScheduledTasks;
+import dev.grapevine.spring.support.UnquotingBindHandler;
 import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
 import java.util.List;
@@ -27,13 +28,13 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 import reactor.core.publisher.Mono;
 
 /**
@@ -125,12 +126,12 @@ public class GrapevineHandlersAutoConfiguration {
                 new HandlerScanner(context, grapevine, json.getIfAvailable()),
                 tasks,
                 waiter.getIfAvailable(() -> step -> step.blockOptional()),
-                drainTimeout(properties, Binder.get(context.getEnvironment())));
+                drainTimeout(properties, context.getEnvironment()));
     }
 
-    private static Duration drainTimeout(GrapevineProperties properties, Binder binder) {
-        return binder.bind("grapevine.drain-timeout", Duration.class)
-                .orElseGet(() -> binder.bind("grapevine.shutdown-timeout", Duration.class)
+    private static Duration drainTimeout(GrapevineProperties properties, Environment environment) {
+        return UnquotingBindHandler.bind(environment, "grapevine.drain-timeout", Duration.class)
+                .orElseGet(() -> UnquotingBindHandler.bind(environment, "grapevine.shutdown-timeout", Duration.class)
                         .map(ShutdownTimeouts::defaultDrain)
                         .orElse(properties.drainTimeout()));
     }

@@ -6,7 +6,9 @@ import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Serving;
 import dev.grapevine.spring.GrapevineJson;
+import dev.grapevine.spring.support.PropertyText;
 import dev.grapevine.spring.support.ScheduledTask;
+import dev.grapevine.spring.support.UnquotingBindHandler;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -78,7 +80,8 @@ final class HandlerScanner {
                 }
             }
         }
-        if (!context.getEnvironment().getProperty(WORKERS_ENABLED, Boolean.class, true)) {
+        if (!UnquotingBindHandler.bind(context.getEnvironment(), WORKERS_ENABLED, Boolean.class)
+                .orElseGet(() -> true)) {
             handlers.values().removeIf(handler -> handler.method().isWorker());
         }
         return new Found(List.copyOf(handlers.values()), listeners, tasks);
@@ -140,7 +143,7 @@ final class HandlerScanner {
     }
 
     private int concurrency(String attribute) {
-        String text = resolve(attribute).strip();
+        String text = PropertyText.text(resolve(attribute));
         int concurrency = text.matches("\\d{1,9}") ? Integer.parseInt(text) : 0;
         if (concurrency < 1 || concurrency > Serving.MAX_CONCURRENCY) {
             throw new IllegalArgumentException(

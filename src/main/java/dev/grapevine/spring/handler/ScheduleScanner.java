@@ -4,7 +4,9 @@ import dev.grapevine.lease.Lease;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.lease.Schedule;
 import dev.grapevine.lease.TaskOptions;
+import dev.grapevine.spring.support.PropertyText;
 import dev.grapevine.spring.support.ScheduledTask;
+import dev.grapevine.spring.support.UnquotingBindHandler;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.DateTimeException;
@@ -15,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import org.reactivestreams.Publisher;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -63,23 +66,25 @@ final class ScheduleScanner {
     }
 
     private Optional<Schedule> schedule(GrapevineScheduled annotation) {
-        String cron = resolve(annotation.cron());
-        String rate = resolve(annotation.fixedRate());
+        String cron = setting(annotation.cron());
+        String rate = setting(annotation.fixedRate());
         if (isSet(cron) == isSet(rate)) {
             if (isSet(cron) || (cron + rate).isEmpty()) {
                 throw new IllegalArgumentException("set either cron or fixedRate");
             }
             return Optional.empty();
         }
+        PropertyText.missingUnit("@GrapevineScheduled '" + resolve(annotation.name()) + "': fixedRate", rate)
+                .ifPresent(LoggerFactory.getLogger(ScheduleScanner.class)::warn);
         return Optional.of(
                 isSet(rate)
                         ? Schedule.fixedRate(DurationStyle.detectAndParse(rate))
-                        : CronSchedule.of(cron, ZoneId.of(resolve(annotation.zone()))));
+                        : CronSchedule.of(cron, ZoneId.of(setting(annotation.zone()))));
     }
 
     private TaskOptions options(GrapevineScheduled annotation) {
-        String repeats = resolve(annotation.maxRepeats());
-        String lateness = resolve(annotation.maxLateness());
+        String repeats = setting(annotation.maxRepeats());
+        String lateness = setting(annotation.maxLateness());
         if (!repeats.matches("\\d{1,9}")) {
             throw new IllegalArgumentException("maxRepeats must be a number from 0, but was '" + repeats + "'");
         }
@@ -93,7 +98,9 @@ final class ScheduleScanner {
     /** Gives each run an observation, and so a trace, as {@code @Scheduled} does. */
     private BiFunction<Lease, Instant, Publisher<?>> observed(
             String name, BiFunction<Lease, Instant, Publisher<?>> invoker) {
-        boolean isEnabled = context.getEnvironment().getProperty("grapevine.tracing.enabled", Boolean.class, true);
+        boolean isEnabled = UnquotingBindHandler.bind(
+                        context.getEnvironment(), "grapevine.tracing.enabled", Boolean.class)
+                .orElseGet(() -> true);
         ObservationRegistry registry =
                 context.getBeanProvider(ObservationRegistry.class).getIfUnique();
         if (!isEnabled || registry == null) {
@@ -112,6 +119,10 @@ final class ScheduleScanner {
 
     private static boolean isSet(String attribute) {
         return !attribute.isEmpty() && !attribute.equals(Scheduled.CRON_DISABLED);
+    }
+
+    private String setting(String attribute) {
+        return PropertyText.text(resolve(attribute));
     }
 
     private String resolve(String text) {

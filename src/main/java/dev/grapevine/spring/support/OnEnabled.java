@@ -13,20 +13,29 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
  *
  * <p>Spring Boot's own property condition recognizes only the literal {@code false}.
  */
-public final class OnEnabled extends SpringBootCondition {
+public class OnEnabled extends SpringBootCondition {
 
     /** The property name. */
     public static final String PROPERTY = "grapevine.enabled";
 
     private static final Set<String> NO = Set.of("false", "off", "no", "0");
 
+    private final String property;
+
     /** Creates the condition; Spring calls this. */
-    public OnEnabled() {}
+    public OnEnabled() {
+        this(PROPERTY);
+    }
+
+    /** Creates the condition for another switch. */
+    protected OnEnabled(String property) {
+        this.property = property;
+    }
 
     @Override
     public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
-        boolean off = isOff(context.getEnvironment());
-        return new ConditionOutcome(!off, "'" + PROPERTY + "' is " + (off ? "off" : "on"));
+        boolean off = isOff(context.getEnvironment(), property);
+        return new ConditionOutcome(!off, "'" + property + "' is " + (off ? "off" : "on"));
     }
 
     /**
@@ -36,6 +45,10 @@ public final class OnEnabled extends SpringBootCondition {
      * @return true if the property is false, off, no or 0
      */
     public static boolean isOff(Environment environment) {
-        return NO.contains(PropertyText.text(environment.getProperty(PROPERTY)).toLowerCase(Locale.ROOT));
+        return isOff(environment, PROPERTY);
+    }
+
+    private static boolean isOff(Environment environment, String property) {
+        return NO.contains(PropertyText.text(environment.getProperty(property)).toLowerCase(Locale.ROOT));
     }
 }

@@ -1,6 +1,7 @@
 package dev.grapevine.spring.support;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -37,5 +38,19 @@ public final class PropertyText {
                 .filter(entry -> !entry.isEmpty())
                 .distinct()
                 .toList();
+    }
+
+    /**
+     * Checks a duration for a unit, without which Spring reads it as milliseconds.
+     *
+     * @param name the property or attribute
+     * @param duration the stripped value
+     * @return a warning, unless the duration has a unit or is zero
+     */
+    public static Optional<String> missingUnit(String name, String duration) {
+        return duration.matches("\\+?0*[1-9]\\d*")
+                ? Optional.of(name + "=" + duration + " has no unit, so it means " + duration + " milliseconds. Write "
+                        + duration + "s or " + duration + "ms.")
+                : Optional.empty();
     }
 }

@@ -5,7 +5,6 @@ import java.io.IOException;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
@@ -14,10 +13,9 @@ import org.springframework.http.ResponseEntity;
 
 /** Serves the JavaScript client for browser streams. See {@code docs/spring/browser-client.md}. */
 @AutoConfiguration
-@Conditional(OnEnabled.class)
+@Conditional({OnEnabled.class, GrapevineBrowserClientAutoConfiguration.OnClientEnabled.class})
 @ConditionalOnClass(ResponseEntity.class)
 @ConditionalOnWebApplication
-@ConditionalOnProperty(name = "grapevine.streams.client.enabled", matchIfMissing = true)
 @ImportRuntimeHints(ClientModuleController.Hints.class)
 public class GrapevineBrowserClientAutoConfiguration {
 
@@ -28,5 +26,11 @@ public class GrapevineBrowserClientAutoConfiguration {
     @ConditionalOnMissingBean
     ClientModuleController grapevineClientModuleController() throws IOException {
         return new ClientModuleController();
+    }
+
+    static final class OnClientEnabled extends OnEnabled {
+        OnClientEnabled() {
+            super("grapevine.streams.client.enabled");
+        }
     }
 }

@@ -191,6 +191,17 @@ class ScheduledMethodsTest {
 
     @Test
     @Tag("ci")
+    void attributesAreUnquotedAndARateWithoutAUnitIsReported(CapturedOutput output) {
+        start(application(Configurable.class)
+                .properties(
+                        "cron='-'", "rate='3600'", "repeats='1'", "lateness='2h'", "grapevine.tracing.enabled='no'"));
+
+        assertThat(output)
+                .contains("'a': fixedRate=3600 has no unit, so it means 3600 milliseconds. Write 3600s or 3600ms.");
+    }
+
+    @Test
+    @Tag("ci")
     void aMethodThatCouldRunWithoutItsLeaseFailsTheStart() {
         assertThatThrownBy(() -> start(application(Detached.class))).hasMessageContaining("Remove @Async");
         assertThatThrownBy(() -> start(application(Doubled.class))).hasMessageContaining("also has @Scheduled");

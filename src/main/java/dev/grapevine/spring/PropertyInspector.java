@@ -1,0 +1,194 @@
+package dev.grapevine.spring;
+
+import dev.grapevine.spring.support.OnEnabled;
+import dev.grapevine.spring.support.PropertyText;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.handler.IgnoreErrorsBindHandler;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.boot.origin.Origin;
+import org.springframework.boot.origin.PropertySourceOrigin;
+import org.springframework.core.env.Environment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.util.unit.DataSize;
+
+/** Warns of properties that Spring ignores, or accepts with a meaning that is probably not intended. */
+@NullMarked
+final class PropertyInspector {
+
+    private static final Logger log = LoggerFactory.getLogger(PropertyInspector.class);
+
+    private static final Pattern OURS = Pattern.compile("(spring\\.)?grapevine\\..*");
+
+    /** Kubernetes sets these for each service whose name starts with grapevine. */
+    private static final Pattern SERVICE_LINK =
+            Pattern.compile(".*\\.(service\\.(host|port).*|port[.\\[]\\d.*|port=\\w+://.*)");
+
+    private static final Pattern NOISE = Pattern.compile("^spring|[^a-z0-9]");
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([\\w.-]+)");
+
+    private final Environment environment;
+    private final Map<String, String> types;
+    private final long heapBytes;
+    private final Set<String> warnings = new LinkedHashSet<>();
+
+    private PropertyInspector(Environment environment, Map<String, String> types, long heapBytes) {
+        this.environment = environment;
+        this.types = types;
+        this.heapBytes = heapBytes;
+    }
+
+    static void warn(Environment environment) {
+        Map<String, String> types = PropertyMetadata.types(PropertyInspector.class.getClassLoader());
+        if (types.containsKey(OnEnabled.PROPERTY)) {
+            warnings(environment, types, Runtime.getRuntime().maxMemory()).forEach(log::warn);
+        } else { // a shaded jar keeps only one library's file
+            log.info("Not checking the spelling of properties: Grapevine's configuration metadata is missing");
+        }
+    }
+
+    /**
+     * Returns the warnings. Invalid values are left to the code that binds them.
+     *
+     * @param types the type of each known property, by name
+     */
+    static List<String> warnings(Environment environment, Map<String, String> types, long heapBytes) {
+        PropertyInspector inspector = new PropertyInspector(environment, types, heapBytes);
+        List<ConfigurationProperty> written = new ArrayList<>();
+        for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+            if (source instanceof IterableConfigurationPropertySource names) {
+                names.stream()
+                        .filter(name -> letters(name.toString()).startsWith("grapevine"))
+                        .map(source::getConfigurationProperty)
+                        .filter(Objects::nonNull)
+                        .forEach(written::add);
+            }
+        }
+        List<ConfigurationPropertyName> referenced = written.stream()
+                .flatMap(each -> PLACEHOLDER.matcher(each.getValue().toString()).results())
+                .map(found -> ConfigurationPropertyName.adapt(found.group(1).replace('_', '.'), '.'))
+                .toList();
+        written.stream()
+                .filter(each -> !referenced.contains(each.getName()))
+                .filter(each -> !SERVICE_LINK
+                        .matcher(each.getName() + "=" + each.getValue())
+                        .matches())
+                .forEach(inspector::checkName);
+        types.forEach(inspector::checkValue);
+        return List.copyOf(inspector.warnings);
+    }
+
+    private void checkName(ConfigurationProperty written) {
+        ConfigurationPropertyName name = written.getName();
+        ConfigurationPropertySource source = Objects.requireNonNull(written.getSource());
+        Optional<ConfigurationPropertyName> meant = types.keySet().stream()
+                .flatMap(known -> spelling(name, known).stream())
+                .findFirst();
+        // Only the source knows its spellings: expected.members binds as a variable, but not in a file.
+        boolean isBound = meant.map(source::getConfigurationProperty)
+                .filter(bound ->
+                        bound.getValue().toString().equals(written.getValue().toString()))
+                .isPresent();
+        if (!isBound && (meant.isPresent() || OURS.matcher(name.toString()).matches())) {
+            warnings.add("Ignoring unknown property '" + name + "': " + written.getOrigin()
+                    + meant.map(right -> ". Write '" + asIn(written.getOrigin(), right) + "'.")
+                            .orElse(""));
+        }
+    }
+
+    /** Returns the known property, or its list element or map entry, if the name has the same letters. */
+    private Optional<ConfigurationPropertyName> spelling(ConfigurationPropertyName name, String known) {
+        String written = letters(name.toString());
+        if (!written.startsWith(letters(known))) {
+            return Optional.empty();
+        }
+        String rest = written.substring(letters(known).length());
+        String type = Objects.requireNonNull(types.get(known));
+        if (rest.isEmpty()) {
+            return Optional.of(ConfigurationPropertyName.of(known));
+        }
+        if (type.startsWith(List.class.getName()) && rest.matches("\\d+")) {
+            return Optional.of(ConfigurationPropertyName.of(known + "[" + rest + "]"));
+        }
+        if (type.startsWith(Map.class.getName())) {
+            ConfigurationPropertyName map = ConfigurationPropertyName.of(known);
+            return Optional.of(map.isAncestorOf(name) ? name : map.append(rest));
+        }
+        return Optional.empty();
+    }
+
+    private static String letters(String name) {
+        return NOISE.matcher(name).replaceAll("");
+    }
+
+    private static String asIn(@Nullable Origin origin, ConfigurationPropertyName name) {
+        return origin instanceof PropertySourceOrigin place
+                        && place.getPropertySource() instanceof SystemEnvironmentPropertySource
+                ? name.toString().replace("]", "").replaceAll("\\W", "_").toUpperCase(Locale.ROOT)
+                : name.toString();
+    }
+
+    private void checkValue(String name, String type) {
+        if (type.equals(Duration.class.getName())) {
+            PropertyText.missingUnit(name, text(name)).ifPresent(warnings::add);
+        } else if (type.equals(DataSize.class.getName())) {
+            checkSize(name, text(name));
+        } else if (type.startsWith(Map.class.getName())) { // free text, which is never changed
+            bind(name, Bindable.mapOf(String.class, String.class))
+                    .orElse(Map.of())
+                    .forEach((key, value) -> {
+                        if (value.matches("([\"'])[^\"']*\\1")) {
+                            warnings.add("The quotes are part of the value of " + name + "." + key
+                                    + ". Write it without them.");
+                        }
+                    });
+        }
+    }
+
+    private void checkSize(String name, String text) {
+        long bytes = bytes(text);
+        if (bytes > 0 && bytes < 1 << 10 && text.matches("\\+?\\d+")) {
+            warnings.add(name + " is only " + bytes + " bytes. If you intended a larger size, add a unit: " + bytes
+                    + "KB or " + bytes + "MB.");
+        } else if (bytes > heapBytes && !name.endsWith("-per-second")) {
+            warnings.add(name + "=" + text + " exceeds the maximum heap of " + (heapBytes >> 20)
+                    + "MB, so memory runs out before this limit applies. Lower it, or raise -Xmx.");
+        }
+    }
+
+    private static long bytes(String size) {
+        try {
+            return DataSize.parse(size).toBytes();
+        } catch (IllegalArgumentException unsetOrInvalid) {
+            return 0;
+        }
+    }
+
+    private String text(String name) {
+        return PropertyText.text(bind(name, Bindable.of(String.class)).orElse(""));
+    }
+
+    private <T> Optional<T> bind(String name, Bindable<T> type) {
+        return Optional.ofNullable(Binder.get(environment)
+                .bind(name, type, new IgnoreErrorsBindHandler())
+                .orElse(null));
+    }
+}
