@@ -1,5 +1,6 @@
 package dev.grapevine.wire;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallMessage.Call;
@@ -122,9 +123,13 @@ final class CallWire {
     private static int openReply(WireWriter out, Reply reply) {
         int block = out.open(REPLY);
         out.writeVarint(reply.id(), "id");
-        out.writeVarint(STATUSES.indexOf(reply.status()), "status");
+        boolean isUndecodable = reply.status() == Status.UNDECODABLE;
+        out.writeVarint(STATUSES.indexOf(isUndecodable ? Status.FAILED : reply.status()), "status");
         out.writeVarint(reply.window(), "window");
         out.writeBytes(reply.payload());
+        if (isUndecodable) {
+            out.writeBoolean(true);
+        }
         return block;
     }
 
@@ -181,12 +186,7 @@ final class CallWire {
                         in.readInt(CallMessage.MAX_DEMAND, "demand"),
                         in.readInt(Integer.MAX_VALUE, "attempt"),
                         HeaderedBytes.of(in.readBytes("payload"), HeaderWire.read(in)));
-            case REPLY ->
-                new Reply(
-                        in.readVarint("id"),
-                        STATUSES.get(in.readInt(STATUSES.size() - 1, "status")),
-                        in.readInt(Integer.MAX_VALUE, "window"),
-                        in.readBytes("payload"));
+            case REPLY -> readReply(in);
             case MORE -> new More(in.readVarint("id"), in.readInt(CallMessage.MAX_DEMAND, "demand"));
             case GRANT -> new Grant(readName(in), in.readInt(Integer.MAX_VALUE, "jobs"));
             case GRANT_END -> new GrantEnd(readName(in), in.readBoolean("has more"));
@@ -196,6 +196,15 @@ final class CallWire {
             case RESEND -> new Resend(in.readVarint("round"));
             default -> null;
         };
+    }
+
+    private static Reply readReply(WireReader in) {
+        long id = in.readVarint("id");
+        Status status = STATUSES.get(in.readInt(STATUSES.size() - 1, "status"));
+        int window = in.readInt(Integer.MAX_VALUE, "window");
+        Bytes payload = in.readBytes("payload");
+        boolean isUndecodable = status == Status.FAILED && in.remaining() > 0 && in.readBoolean("is undecodable");
+        return new Reply(id, isUndecodable ? Status.UNDECODABLE : status, window, payload);
     }
 
     private static CallName readName(WireReader in) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.LogLines;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.codec.JsonCodec;
+import dev.grapevine.request.RemoteFailureException;
 import dev.grapevine.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -71,6 +72,23 @@ class JobIsolationTest {
         cluster.advance(Duration.ofSeconds(31));
 
         assertThat(runs).hasSize(20).containsOnly("PUSH#1");
+    }
+
+    @Test
+    void anUndecodableJobIsDescribedAsEarlierReleasesExpect() {
+        await(cluster.node(1).queue("kinds", JsonCodec.of(OldKind.class)).work(job -> take(30)));
+        WorkQueue<NewKind> kinds = cluster.node(0)
+                .queue(
+                        "kinds",
+                        JsonCodec.of(NewKind.class),
+                        QueueOptions.<NewKind>defaults().withMaxAttempts(1));
+
+        DeadLetter<NewKind> letter =
+                await(kinds.sendAll(Flux.just(NewKind.PUSH)).single());
+
+        assertThat(cluster.time()).isGreaterThan(Duration.ofMinutes(10));
+        assertThat(((RemoteFailureException) letter.error()).reason())
+                .startsWith("IllegalArgumentException: Cannot decode the payload with codec ");
     }
 
     @ParameterizedTest

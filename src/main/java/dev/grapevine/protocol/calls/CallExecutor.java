@@ -373,7 +373,7 @@ final class CallExecutor {
 
     private void reportWaiting(Execution request) {
         Session caller = Objects.requireNonNull(request.session);
-        if (caller.isLocal() || cluster.supports(caller.peer.origin(), Capability.MOVING_REQUESTS)) {
+        if (sessions.supports(caller, Capability.MOVING_REQUESTS)) {
             request.isReported = true;
             sessions.send(caller, new CallMessage.Waiting(request.call.id(), true));
         }

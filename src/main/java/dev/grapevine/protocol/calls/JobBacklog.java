@@ -1,10 +1,9 @@
 package dev.grapevine.protocol.calls;
 
 import dev.grapevine.protocol.frame.CallName;
-import java.util.HashMap;
-import java.util.LinkedHashSet;
-import java.util.Map;
-import java.util.Set;
+import dev.grapevine.protocol.step.JobLanes;
+import java.util.Comparator;
+import java.util.NavigableSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -14,26 +13,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class JobBacklog {
 
-    /** The unfinished jobs of a key, oldest first. */
-    static final class Line {
-        private final Object key;
-        private final Set<OpenJob> jobs = new LinkedHashSet<>(2);
-
-        private Line(Object key) {
-            this.key = key;
-        }
-    }
+    /** Bounds the work of one search for a retry. */
+    private static final int MAX_SEARCHED = 64;
 
     final CallName name;
     final StallDetector stalls;
 
     /** The eligible jobs that have had no attempt. */
-    private final JobLanes fresh = new JobLanes(job -> job.submit.bulk(), OpenJob.BY_ID);
+    private final JobLanes<OpenJob> fresh = new JobLanes<>(job -> job.submit.bulk(), OpenJob.BY_ID);
 
     /** The jobs whose backoff has ended. Those of a lane suit the same workers, so none blocks one that could run. */
-    private final JobLanes retries = new JobLanes(job -> job.failures, OpenJob.BY_RETRY_TIME);
+    private final JobLanes<OpenJob> retries = new JobLanes<>(OpenJob::route, OpenJob.BY_RETRY_TIME);
 
-    private final Map<Object, Line> byKey = new HashMap<>();
+    private final JobLanes<OpenJob> byKey =
+            new JobLanes<>(job -> job.key, Comparator.comparingLong(job -> job.arrival));
     private int size;
     private boolean isTurnOfRetries = true;
 
@@ -48,12 +41,11 @@ final class JobBacklog {
 
     void add(OpenJob job) {
         size++;
-        Object key = job.submit.key();
-        if (key != null) {
-            Line line = byKey.computeIfAbsent(key, Line::new);
-            job.line = line;
-            line.jobs.add(job);
-            if (line.jobs.size() > 1) {
+        if (job.key != null) {
+            byKey.add(job);
+            OpenJob oldest = byKey.laneOf(job).first();
+            if (oldest != job) {
+                job.key = oldest.key; // found by identity, even if the application mutates it
                 return;
             }
         }
@@ -72,8 +64,8 @@ final class JobBacklog {
 
     /** Returns the waiting job whose turn it is, passing over the retries that are not allowed. */
     @Nullable OpenJob next(Predicate<OpenJob> isAllowed) {
-        OpenJob retry = isTurnOfRetries || fresh.isEmpty() ? retries.next(isAllowed) : null;
-        return retry != null ? retry : fresh.next(any -> true);
+        OpenJob retry = isTurnOfRetries || fresh.isEmpty() ? retries.next(isAllowed, MAX_SEARCHED) : null;
+        return retry != null ? retry : fresh.next(any -> true, 1);
     }
 
     /** Takes a waiting job for a worker. */
@@ -87,23 +79,20 @@ final class JobBacklog {
         lanesOf(job).remove(job);
     }
 
-    private JobLanes lanesOf(OpenJob job) {
+    private JobLanes<OpenJob> lanesOf(OpenJob job) {
         return job.isRetry() ? retries : fresh;
     }
 
     /** Removes a job that has ended, and makes the next job of its key eligible. */
     void remove(OpenJob job) {
         size--;
-        Line line = job.line;
-        if (line == null) {
-            return;
-        }
-        boolean wasOldest = line.jobs.iterator().next() == job;
-        line.jobs.remove(job);
-        if (line.jobs.isEmpty()) {
-            byKey.remove(line.key);
-        } else if (wasOldest) {
-            offer(line.jobs.iterator().next());
+        if (job.key != null) {
+            NavigableSet<OpenJob> line = byKey.laneOf(job);
+            OpenJob next = line.lower(job) == null ? line.higher(job) : null;
+            byKey.remove(job);
+            if (next != null) {
+                offer(next);
+            }
         }
     }
 }

@@ -8,6 +8,8 @@ import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.CallEvent.Cause;
+import dev.grapevine.protocol.step.Capability;
+import dev.grapevine.protocol.step.JobPolicy;
 import dev.grapevine.protocol.step.RejectReason;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -16,11 +18,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends this member's jobs to workers that have capacity, and retries them. The sender counts the attempts, so a job
- * that crashes its workers ends too.
+ * Sends this member's jobs to workers that have capacity, and retries those of {@code send}. The sender counts the
+ * attempts, so a job that crashes its workers ends too.
  */
 final class JobDispatcher {
 
@@ -32,10 +35,7 @@ final class JobDispatcher {
 
     private static final long MAX_DECODE_BACKOFF_NANOS = 30_000_000_000L;
 
-    /**
-     * How a worker's description of a failure starts if its codec failed. This is part of the protocol: a status of its
-     * own would neither be sent nor understood by 0.3.0.
-     */
+    /** How a worker of 0.4.0 or earlier, which has no status for it, describes a failure of its codec. */
     private static final String UNDECODABLE = "IllegalArgumentException: Cannot decode the payload with codec ";
 
     /** How long a job waits for a worker with a healthy link. */
@@ -57,6 +57,8 @@ final class JobDispatcher {
     /** The jobs in their backoff. */
     private final TreeSet<OpenJob> delayed = new TreeSet<>(OpenJob.BY_RETRY_TIME);
 
+    private long arrivals;
+
     JobDispatcher(
             SessionTable sessions, Directory directory, LastCopyGuard lastCopy, CallStep step, RandomGenerator random) {
         this.sessions = sessions;
@@ -74,7 +76,7 @@ final class JobDispatcher {
     void submit(CallCommand.Submit submit) {
         JobBacklog backlog = backlogs.computeIfAbsent(
                 submit.name(), name -> new JobBacklog(name, new StallDetector(name, directory, step)));
-        OpenJob job = new OpenJob(submit, backlog, step.now());
+        OpenJob job = new OpenJob(submit, backlog, arrivals++, step.now());
         open.put(submit.id(), job);
         backlog.add(job);
         dirty.add(backlog);
@@ -114,7 +116,7 @@ final class JobDispatcher {
 
     /** A worker behind a bad link takes the overflow, but no keyed job, which would hold up the later ones of its key. */
     private boolean mayUseBadLink(OpenJob job) {
-        return (job.line == null && step.hasPassed(job.retryAt + OVERFLOW_NANOS))
+        return (job.key == null && step.hasPassed(job.retryAt + OVERFLOW_NANOS))
                 || directory.responders(job.backlog.name).stream()
                         .noneMatch(other -> directory.isHealthy(other)
                                 && !other.health.isFailing()
@@ -126,13 +128,18 @@ final class JobDispatcher {
         job.backlog.take(job);
         job.worker = worker;
         job.sentAt = step.now();
-        worker.hasSuspect |= job.failures.isSuspect();
+        worker.hasSuspect |= job.isSuspect();
         worker.health.sent(step.now());
         worker.callOpened(step.now());
         sessions.send(
                 worker.session,
                 new CallMessage.Call(
-                        submit.id(), submit.name(), submit.policy().timeout(), 0, job.attempts + 1, submit.payload()));
+                        submit.id(),
+                        submit.name(),
+                        submit.policy().timeout(),
+                        0,
+                        job.history.attempts() + 1,
+                        submit.payload()));
     }
 
     void granted(Session session, CallMessage.Grant grant) {
@@ -170,24 +177,28 @@ final class JobDispatcher {
         switch (reply.status()) {
             case VALUE, LAST -> step.reject(RejectReason.UNREQUESTED_CHUNK, session, "a value in reply to a job");
             case COMPLETED -> succeeded(job, worker);
-            case FAILED -> {
-                if (reply.payload().utf8().startsWith(UNDECODABLE)) {
+            case FAILED, UNDECODABLE, FAILED_PERMANENTLY, TIMED_OUT, ABANDONED -> {
+                if (isUndecodable(session, reply)) {
                     undecodable(job, worker, reply.payload());
                 } else {
-                    failed(job, worker, Cause.HANDLER_FAILED, reply.payload());
+                    failed(job, worker, Cause.of(reply.status()), reply.payload());
                 }
             }
-            case FAILED_PERMANENTLY -> failed(job, worker, Cause.NOT_RETRYABLE, reply.payload());
-            case TIMED_OUT -> failed(job, worker, Cause.TIMED_OUT, Bytes.EMPTY);
-            case ABANDONED -> failed(job, worker, Cause.ABANDONED, Bytes.EMPTY);
             case BUSY, NOT_SERVED -> refused(job, worker, reply.status());
         }
         return true;
     }
 
+    private boolean isUndecodable(Session session, Reply reply) {
+        return reply.status() == CallMessage.Status.UNDECODABLE
+                || (reply.status() == CallMessage.Status.FAILED
+                        && !sessions.supports(session, Capability.UNDECODABLE_FLAG)
+                        && reply.payload().utf8().startsWith(UNDECODABLE));
+    }
+
     private void takeBack(OpenJob job, Responder worker) {
         job.worker = null;
-        worker.hasSuspect &= !job.failures.isSuspect();
+        worker.hasSuspect &= !job.isSuspect();
         worker.callClosed();
         dirty.add(job.backlog);
     }
@@ -218,14 +229,17 @@ final class JobDispatcher {
     private void undecodable(OpenJob job, Responder worker, Bytes detail) {
         takeBackFailed(job, worker);
         List<Member> workers = directory.members(worker.name);
-        job.failures = job.failures.undecodable(worker.origin(), workers);
+        job.undecodableOn = workers.stream()
+                .map(Member::origin)
+                .filter(origin -> origin.equals(worker.origin()) || job.undecodableOn.contains(origin))
+                .collect(Collectors.toCollection(TreeSet::new));
         if (job.undecodableSince == null) {
             job.undecodableSince = step.now();
         }
         long waited = step.now() - job.undecodableSince;
         if (job.isCancelled) {
             giveUp(job, Cause.CANCELLED);
-        } else if (!job.failures.isUndecodableOnAll(workers)) {
+        } else if (job.undecodableOn.size() < workers.size()) {
             retry(job, 0);
         } else if (waited < DECODER_WAIT_NANOS) {
             job.backlog.stalls.noWorkerCanDecode();
@@ -259,21 +273,16 @@ final class JobDispatcher {
     }
 
     private void countAttempt(OpenJob job, Responder worker, Cause cause, Bytes detail) {
-        job.attempts++;
-        job.losses += cause == Cause.RESPONDER_LOST ? 1 : 0;
-        int attemptsLeft = job.submit.policy().maxAttempts() - job.attempts;
+        JobPolicy policy = job.submit.policy();
+        job.history = policy.after(job.history, job.history.attempts() + 1, cause, worker.origin());
+        long delay = policy.isStored() ? JobPolicy.NEVER : policy.delay(job.history, cause, random);
         if (job.isCancelled) {
             giveUp(job, Cause.CANCELLED);
-        } else if (cause == Cause.NOT_RETRYABLE || attemptsLeft <= 0) {
-            end(job, new CallEvent.Failed(job.id(), cause, worker.member(), detail, job.attempts));
+        } else if (delay == JobPolicy.NEVER) {
+            end(job, new CallEvent.Failed(job.id(), cause, worker.member(), detail, job.history.attempts()));
         } else {
             step.emit(new CallEvent.Retrying(job.backlog.name));
-            // The first loss of a worker is hardly the job's fault, so it is isolated only if it cannot afford another.
-            boolean isSuspect = job.losses >= Math.min(2, attemptsLeft);
-            boolean isFailover = job.attempts == 1 && (cause == Cause.RESPONDER_LOST || cause == Cause.ABANDONED);
-            job.failures =
-                    job.failures.failed(worker.origin(), directory.members(worker.name), job.losses > 0, isSuspect);
-            retry(job, isFailover ? 0 : backoff(job));
+            retry(job, delay);
         }
     }
 
@@ -284,13 +293,6 @@ final class JobDispatcher {
         } else {
             delayed.add(job);
         }
-    }
-
-    private long backoff(OpenJob job) {
-        CallCommand.JobPolicy policy = job.submit.policy();
-        double delay =
-                Math.min((double) policy.maxBackoff(), Math.scalb((double) policy.minBackoff(), job.attempts - 1));
-        return (long) (delay * (1 + random.nextDouble() / 4));
     }
 
     /** A worker that dies after it has announced its leave was killed by its platform, not by its jobs. */
@@ -342,13 +344,15 @@ final class JobDispatcher {
         Responder worker = job.worker;
         if (worker != null) {
             takeBack(job, worker);
-            job.attempts++;
         }
         delayed.remove(job);
         job.backlog.withdraw(job);
         dirty.add(job.backlog);
         Member member = worker == null ? null : worker.member();
-        end(job, new CallEvent.Failed(job.id(), cause, member, Bytes.EMPTY, job.attempts));
+        end(
+                job,
+                new CallEvent.Failed(
+                        job.id(), cause, member, Bytes.EMPTY, job.history.attempts() + (worker == null ? 0 : 1)));
     }
 
     private void end(OpenJob job, CallEvent.Terminal event) {

@@ -1,7 +1,12 @@
 package dev.grapevine.protocol.calls;
 
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.CallCommand;
+import dev.grapevine.protocol.step.JobPolicy;
 import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** A job that its sender keeps until a worker has finished it or it is given up. */
@@ -15,13 +20,16 @@ final class OpenJob {
     final CallCommand.Submit submit;
     final JobBacklog backlog;
 
-    /** The number of attempts that have ended. */
-    int attempts;
+    /** Orders the jobs of a key. The threads that take ids may submit them in another order. */
+    final long arrival;
 
-    /** The number of attempts that ended with the loss of their worker. */
-    int losses;
+    /** The instance of the key that its unfinished jobs share, or null if it has none. */
+    @Nullable Object key;
 
-    JobFailures failures;
+    JobPolicy.History history;
+
+    /** The current workers that could not decode the job. */
+    Set<Origin> undecodableOn = Set.of();
 
     /** Since when no worker that got the job could decode it, or null. */
     @Nullable Long undecodableSince;
@@ -32,20 +40,17 @@ final class OpenJob {
     /** When the job was sent to its worker. */
     long sentAt;
 
-    /** The jobs with the same key, or null if it has none. */
-    JobBacklog.@Nullable Line line;
-
     /** The end of the backoff after the last failed attempt. */
     long retryAt;
 
     boolean isCancelled;
 
-    OpenJob(CallCommand.Submit submit, JobBacklog backlog, long now) {
+    OpenJob(CallCommand.Submit submit, JobBacklog backlog, long arrival, long now) {
         this.submit = submit;
         this.backlog = backlog;
-        this.attempts = submit.history().attempts();
-        this.failures = JobFailures.of(
-                submit.history().failedWorkers(), submit.history().crashes() > 0);
+        this.arrival = arrival;
+        this.key = submit.key();
+        this.history = submit.history();
         this.retryAt = now;
     }
 
@@ -54,11 +59,21 @@ final class OpenJob {
     }
 
     boolean isRetry() {
-        return attempts > 0 || !failures.equals(JobFailures.NONE);
+        return history.attempts() > 0 || history.crashes() > 0 || !undecodableOn.isEmpty();
     }
 
-    /** A stored job is submitted for one attempt at a time, so its limit says nothing. */
+    /** Returns whether it must not share a worker with other suspects. Stored ones are isolated by their owner. */
+    boolean isSuspect() {
+        return !submit.policy().isStored() && submit.policy().concurrency(history) == 1;
+    }
+
+    /** Returns a value that is equal for the jobs that suit the same workers. */
+    Object route() {
+        return List.of(new TreeSet<>(history.failedWorkers()), undecodableOn, history.crashes() > 0, isSuspect());
+    }
+
     boolean hasAttemptsToSpare() {
-        return submit.history().attempts() > 0 || attempts < submit.policy().maxAttempts() / 2;
+        return submit.policy().isStored()
+                || history.attempts() < submit.policy().maxAttempts() / 2;
     }
 }

@@ -223,7 +223,7 @@ final class RequestCaller {
         switch (reply.status()) {
             case VALUE, LAST -> value(call, responder, reply);
             case COMPLETED -> end(call, new CallEvent.Completed(reply.id()));
-            case FAILED, FAILED_PERMANENTLY -> fail(call, Cause.HANDLER_FAILED, reply.payload());
+            case FAILED, FAILED_PERMANENTLY, UNDECODABLE -> fail(call, Cause.HANDLER_FAILED, reply.payload());
             case TIMED_OUT -> fail(call, Cause.TIMED_OUT, Bytes.EMPTY);
             case ABANDONED -> fail(call, Cause.ABANDONED, Bytes.EMPTY);
             case BUSY, NOT_SERVED -> refused(call, responder, reply.status());

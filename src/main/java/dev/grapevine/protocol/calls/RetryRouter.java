@@ -27,7 +27,7 @@ final class RetryRouter {
     }
 
     boolean allows(OpenJob job, Responder worker) {
-        if (job.failures.isSuspect() && worker.hasSuspect) {
+        if (job.isSuspect() && worker.hasSuspect) {
             return false;
         }
         int penalty = penalty(job, worker);
@@ -66,11 +66,11 @@ final class RetryRouter {
     private int penalty(OpenJob job, Responder worker) {
         return penalty(job, worker.origin())
                 + (worker.health.isThrottled() ? THROTTLED : 0)
-                + (job.failures.hasLostWorker() && lastCopy.protects(worker) ? HOLDS_LAST_COPY : 0);
+                + (job.history.crashes() > 0 && lastCopy.protects(worker) ? HOLDS_LAST_COPY : 0);
     }
 
     private static int penalty(OpenJob job, Origin worker) {
-        return (job.failures.failedOn().contains(worker) ? FAILED_THE_JOB : 0)
-                + (job.failures.undecodableOn().contains(worker) ? CANNOT_DECODE : 0);
+        return (job.history.failedWorkers().contains(worker) ? FAILED_THE_JOB : 0)
+                + (job.undecodableOn.contains(worker) ? CANNOT_DECODE : 0);
     }
 }

@@ -130,6 +130,10 @@ final class SessionTable {
         return member.equals(local.peer.origin()) || capable.containsKey(member) || incapable.contains(member);
     }
 
+    boolean supports(Session session, Capability capability) {
+        return session.isLocal() || cluster.supports(session.peer.origin(), capability);
+    }
+
     boolean hasPeers() {
         return !capable.isEmpty();
     }

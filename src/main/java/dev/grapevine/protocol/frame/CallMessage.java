@@ -124,7 +124,9 @@ public sealed interface CallMessage {
         /** No handler ran, for lack of capacity. For a job, a {@link Grant} follows when there is some. */
         BUSY,
         /** No handler ran, because the offer was withdrawn. */
-        NOT_SERVED
+        NOT_SERVED,
+        /** No handler ran, because the codec failed on a job. Earlier releases read it as {@link #FAILED}. */
+        UNDECODABLE
     }
 
     /** Requests more replies of a stream, or with a demand of 0 cancels a request or stream. */

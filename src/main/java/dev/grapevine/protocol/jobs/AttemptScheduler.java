@@ -5,14 +5,13 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.protocol.step.CallEvent.Cause;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -22,23 +21,14 @@ final class AttemptScheduler implements JobIndex.Listener {
     /** The number of jobs of one lane that are submitted at a time. */
     private static final int WINDOW = 8_192;
 
-    /** The number of suspects of one queue that run at a time, so that a crash narrows them down. */
-    private static final int SUSPECT_WINDOW = 16;
-
-    private static final long[] SUSPECT_GROUPS = {JobLane.SUSPECTS, JobLane.SOLITARY};
-    private static final long MILLISECOND = 1_000_000;
-
     private final JobIndex index;
     private final JobTable table;
-    private final RetryPolicy retries;
+    private final FailureRecorder failures;
     private final Predicate<JobEntry> isRunningHere;
     private final Predicate<CallName> hasWorker;
     private final JobEffects out;
 
     private final Map<Long, JobEntry> calls = new LinkedHashMap<>();
-
-    /** The lanes that may be able to start a job. */
-    private final Set<JobLane> dirty = new LinkedHashSet<>();
 
     /** The jobs that wait for the next agreement. */
     private List<JobEntry> held = new ArrayList<>();
@@ -54,13 +44,13 @@ final class AttemptScheduler implements JobIndex.Listener {
     AttemptScheduler(
             JobIndex index,
             JobTable table,
-            RetryPolicy retries,
+            FailureRecorder failures,
             Predicate<JobEntry> isRunningHere,
             Predicate<CallName> hasWorker,
             JobEffects out) {
         this.index = index;
         this.table = table;
-        this.retries = retries;
+        this.failures = failures;
         this.isRunningHere = isRunningHere;
         this.hasWorker = hasWorker;
         this.out = out;
@@ -70,7 +60,6 @@ final class AttemptScheduler implements JobIndex.Listener {
     public void changed(JobEntry entry, @Nullable JobState before) {
         if (!index.isMine(entry)) {
             removed(entry);
-            return;
         } else if (needsAgreement(entry, before)) {
             List<JobEntry> batch = isOnlyForOrder(entry, before) ? heldForOrder : held;
             entry.hold = batch;
@@ -78,7 +67,6 @@ final class AttemptScheduler implements JobIndex.Listener {
         } else {
             unblocked(entry);
         }
-        resumeSuspects(entry.queue);
     }
 
     /** Another member may have adopted or enqueued the same job, or an earlier one of its key. */
@@ -101,10 +89,8 @@ final class AttemptScheduler implements JobIndex.Listener {
 
     @Override
     public void unblocked(JobEntry entry) {
-        JobLane lane = entry.lane;
-        if (lane != null && canStart(entry)) {
-            lane.candidates.add(entry);
-            dirty.add(lane);
+        if (entry.lane != null && canStart(entry)) {
+            index.candidates.add(entry);
         }
     }
 
@@ -113,29 +99,6 @@ final class AttemptScheduler implements JobIndex.Listener {
         if (entry.call != 0) {
             out.cancel(entry.call);
         }
-        resumeSuspects(entry.queue);
-    }
-
-    private void resumeSuspects(QueueIndex queue) {
-        for (long group : SUSPECT_GROUPS) {
-            JobLane suspects = ownLane(queue, group);
-            if (suspects != null) {
-                dirty.add(suspects);
-            }
-        }
-    }
-
-    /** Suspects wait for a worker before they are marked as running. */
-    void workersChanged() {
-        JobOwner self = index.findOwner(index.self);
-        if (self != null) {
-            dirty.addAll(self.lanes.values());
-        }
-    }
-
-    private @Nullable JobLane ownLane(QueueIndex queue, long group) {
-        JobOwner self = index.findOwner(index.self);
-        return self == null ? null : self.lanes.get(new JobLane.Key(queue, group));
     }
 
     /** Also true for a marked job that has to give way to an earlier one. */
@@ -151,29 +114,28 @@ final class AttemptScheduler implements JobIndex.Listener {
 
     /** Starts the jobs that can be started. */
     void dispatch() {
-        while (!dirty.isEmpty()) {
-            JobLane lane = dirty.iterator().next();
-            dirty.remove(lane);
-            while (hasCapacity(lane) && !lane.candidates.isEmpty()) {
-                JobEntry entry = Objects.requireNonNull(lane.candidates.pollFirst());
-                if (canStart(entry)) {
-                    start(entry, lane);
-                }
+        for (JobEntry entry = next(); entry != null; entry = next()) {
+            index.candidates.take(entry);
+            if (canStart(entry)) {
+                start(entry, Objects.requireNonNull(entry.lane));
             }
         }
     }
 
+    private @Nullable JobEntry next() {
+        return index.candidates.next(entry -> hasCapacity(Objects.requireNonNull(entry.lane)), Integer.MAX_VALUE);
+    }
+
+    /** Suspects wait for a worker before they are marked as running. */
     private boolean hasCapacity(JobLane lane) {
         if (!lane.hasSuspects()) {
             return lane.inFlight < WINDOW;
         }
-        JobLane running = ownLane(lane.key.queue(), JobLane.RUNNING);
-        if (running == null) {
-            return hasWorker.test(lane.key.queue().name);
-        }
-        return lane.key.group() == JobLane.SUSPECTS
-                && running.due.size() < SUSPECT_WINDOW
-                && running.due.stream().allMatch(entry -> entry.state.crashes() <= JobIndex.SUSPECT_CRASHES);
+        JobLane running = lane.owner.lanes.get(new JobLane.Key(lane.key.queue(), JobLane.RUNNING));
+        return running == null
+                ? hasWorker.test(lane.key.queue().name)
+                : running.due.size() < -lane.key.group()
+                        && running.due.stream().allMatch(entry -> entry.concurrency() > 1);
     }
 
     private void start(JobEntry entry, JobLane lane) {
@@ -193,15 +155,14 @@ final class AttemptScheduler implements JobIndex.Listener {
     private static CallCommand.Submit attempt(long id, JobEntry entry) {
         NewJob job = entry.decode().job();
         JobTag tag = new JobTag(entry.state.serial(), JobFormat.idOf(entry.key));
-        int attempts = entry.state.attempts();
         return new CallCommand.Submit(
                 id,
                 entry.queue.name,
                 entry.isOrdered() ? tag : null, // a key of its own keeps it off bad links
-                new CallCommand.JobPolicy(attempts + 1, 0, 0, job.policy().timeout() * MILLISECOND),
+                job.policy().decisions(),
                 HeaderedBytes.of(job.payload(), tag.addTo(job.headers()).toBytes()),
                 job.bulk(),
-                new CallCommand.JobHistory(attempts, entry.state.crashes(), entry.failedWorkers));
+                entry.history());
     }
 
     /** Asks for one agreement on all jobs that have been held since the last call, or if required on none. */
@@ -244,7 +205,6 @@ final class AttemptScheduler implements JobIndex.Listener {
         entry.call = 0;
         if (entry.lane != null) {
             entry.lane.inFlight--;
-            dirty.add(entry.lane);
         }
         if (result instanceof CallEvent.Completed && entry.state.owner().equals(index.self)) {
             out.succeeded(entry.queue.name.name(), index.now().wallMillis() - entry.time);
@@ -264,19 +224,13 @@ final class AttemptScheduler implements JobIndex.Listener {
         if (worker == null || attempts <= entry.state.attempts()) { // not started, or its worker has recorded it
             attempts = Math.max(attempts, entry.state.attempts());
             if (entry.state.isRunning() || attempts > entry.state.attempts()) {
-                retries.interrupted(entry, attempts);
-            } else if (failure.cause() == CallEvent.Cause.CANCELLED) { // otherwise this member is stopping
+                failures.record(entry, attempts, Cause.CANCELLED);
+            } else if (failure.cause() == Cause.CANCELLED) { // otherwise this member is stopping
                 unblocked(entry);
             }
             return;
         }
-        switch (failure.cause()) {
-            case RESPONDER_LOST -> retries.crashed(entry, attempts);
-            case ABANDONED, CANCELLED, STOPPED -> retries.interrupted(entry, attempts);
-            default ->
-                retries.failed(
-                        entry, attempts, worker.origin(), error, failure.cause() != CallEvent.Cause.NOT_RETRYABLE);
-        }
+        failures.record(entry, attempts, failure.cause(), worker.origin(), error);
     }
 
     /** Returns the jobs whose attempts have been submitted and have not ended. */

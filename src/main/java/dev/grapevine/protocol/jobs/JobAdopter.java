@@ -2,6 +2,7 @@ package dev.grapevine.protocol.jobs;
 
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallName;
+import dev.grapevine.protocol.step.CallEvent.Cause;
 import dev.grapevine.protocol.step.Time;
 import java.util.Collections;
 import java.util.Comparator;
@@ -42,17 +43,17 @@ final class JobAdopter {
 
     private final JobIndex index;
     private final JobTable table;
-    private final RetryPolicy retries;
+    private final FailureRecorder failures;
     private final Predicate<String> isOpen;
     private final JobEffects out;
     private final long startedAt;
 
     private int budget = JOBS_PER_AGREEMENT;
 
-    JobAdopter(JobIndex index, JobTable table, RetryPolicy retries, Predicate<String> isOpen, JobEffects out) {
+    JobAdopter(JobIndex index, JobTable table, FailureRecorder failures, Predicate<String> isOpen, JobEffects out) {
         this.index = index;
         this.table = table;
-        this.retries = retries;
+        this.failures = failures;
         this.isOpen = isOpen;
         this.out = out;
         this.startedAt = index.now().nanos();
@@ -153,13 +154,11 @@ final class JobAdopter {
         }
         for (; budget > 0 && !lane.due.isEmpty(); budget--) {
             JobEntry entry = lane.due.first();
-            if (entry.state.isRunning() && hasLeft) {
-                retries.interrupted(entry, entry.state.attempts() + 1);
-            } else if (entry.state.isRunning()) {
-                retries.crashed(entry, entry.state.attempts() + 1);
+            if (entry.state.isRunning()) {
+                failures.record(entry, entry.state.attempts() + 1, hasLeft ? Cause.ABANDONED : Cause.RESPONDER_LOST);
             } else if (!hasLeft && mayHaveRun(entry, lane)) {
                 lane.suspected++;
-                retries.crashed(entry, entry.state.attempts());
+                failures.record(entry, entry.state.attempts(), Cause.RESPONDER_LOST);
             } else {
                 table.update(entry, entry.state.with(JobState.Phase.QUEUED, index.self));
             }

@@ -7,6 +7,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.protocol.step.CallEvent.Cause;
 import dev.grapevine.protocol.step.Time;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +57,7 @@ public final class JobCore {
 
     private final JobIndex index;
     private final JobTable table;
-    private final RetryPolicy retries;
+    private final FailureRecorder failures;
     private final WorkerTracker workers;
     private final AttemptScheduler attempts;
     private final JobAdopter adopter;
@@ -74,7 +75,7 @@ public final class JobCore {
      * Creates a core with an empty index.
      *
      * @param isOpen tests whether this member has opened a queue
-     * @param hasWorker tests whether a queue has a worker; {@link #workersChanged} must follow each change
+     * @param hasWorker tests whether a queue has a worker; a turn must follow each change
      */
     public JobCore(
             Origin self,
@@ -85,10 +86,10 @@ public final class JobCore {
             JobEffects out) {
         this.index = new JobIndex(self, now);
         this.table = new JobTable(index, out);
-        this.retries = new RetryPolicy(index, table, random, out);
-        this.workers = new WorkerTracker(index, table, retries, out);
-        this.attempts = new AttemptScheduler(index, table, retries, workers::isRunning, hasWorker, out);
-        this.adopter = new JobAdopter(index, table, retries, isOpen, out);
+        this.failures = new FailureRecorder(index, table, random, out);
+        this.workers = new WorkerTracker(index, table, failures, out);
+        this.attempts = new AttemptScheduler(index, table, failures, workers::isRunning, hasWorker, out);
+        this.adopter = new JobAdopter(index, table, failures, isOpen, out);
         this.hasWorker = hasWorker;
         this.out = out;
         this.sweepAt = now.nanos();
@@ -181,10 +182,6 @@ public final class JobCore {
     /** Takes the result of an attempt that this member submitted; {@code error} describes a failure. */
     public void attemptEnded(CallEvent.Terminal result, String error) {
         attempts.ended(result, error);
-    }
-
-    public void workersChanged() {
-        attempts.workersChanged();
     }
 
     /** Takes note that a local worker has received an attempt, from any member. */
@@ -301,7 +298,7 @@ public final class JobCore {
             for (JobEntry entry : lane.key.group() == JobLane.RUNNING ? List.copyOf(lane.due) : List.<JobEntry>of()) {
                 boolean isActive = isActive(entry);
                 if (isFinal || !isActive) {
-                    retries.interrupted(entry, entry.state.attempts() + (isActive ? 1 : 0));
+                    failures.record(entry, entry.state.attempts() + (isActive ? 1 : 0), Cause.STOPPED);
                 }
             }
         }

@@ -2,6 +2,7 @@ package dev.grapevine.protocol.jobs;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.JobPolicy;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -83,6 +84,17 @@ final class JobEntry {
 
     StoredJob decode() {
         return Objects.requireNonNull(JobFormat.job(value));
+    }
+
+    JobPolicy.History history() {
+        return new JobPolicy.History(state.attempts(), state.failures(), state.crashes(), failedWorkers);
+    }
+
+    /** See {@link JobPolicy#concurrency}. */
+    int concurrency() {
+        return state.crashes() == 0
+                ? JobPolicy.UNLIMITED
+                : decode().job().policy().decisions().concurrency(history());
     }
 
     boolean isOrdered() {

@@ -2,6 +2,8 @@ package dev.grapevine.protocol.jobs;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.JobLanes;
+import dev.grapevine.protocol.step.JobPolicy;
 import dev.grapevine.protocol.step.Time;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -18,9 +20,6 @@ import org.jspecify.annotations.Nullable;
 /** The jobs of all members by key, owner, queue and due time. It makes no decisions, and writes nothing. */
 final class JobIndex {
 
-    /** A job is a suspect after this many crashes. After one more, it runs without other suspects. */
-    static final int SUSPECT_CRASHES = 2;
-
     /** Follows the changes that concern this member's own attempts. */
     interface Listener {
         /** A job was added, in which case {@code before} is null, or its state has changed. */
@@ -33,6 +32,9 @@ final class JobIndex {
     }
 
     final Origin self;
+
+    /** The due jobs that this member may be able to start. */
+    final JobLanes<JobEntry> candidates = new JobLanes<>(entry -> entry.lane, JobEntry.BY_TIME);
 
     private final Time start;
     private final Map<Bytes, JobEntry> entries = new HashMap<>();
@@ -186,9 +188,8 @@ final class JobIndex {
     }
 
     private void enterLane(JobEntry entry, JobOwner owner, StoredJob job) {
-        int crashes = entry.state.crashes();
-        long suspects = crashes == SUSPECT_CRASHES ? JobLane.SUSPECTS : JobLane.SOLITARY;
-        long group = crashes < SUSPECT_CRASHES ? job.job().bulk() : suspects;
+        int concurrency = entry.concurrency();
+        long group = concurrency == JobPolicy.UNLIMITED ? job.job().bulk() : -concurrency;
         JobLane.Key key = new JobLane.Key(entry.queue, entry.state.isRunning() ? JobLane.RUNNING : group);
         JobLane lane = owner.lanes.get(key);
         if (lane == null) {
@@ -220,9 +221,9 @@ final class JobIndex {
     }
 
     private void leaveLane(JobEntry entry, JobLane lane) {
+        candidates.remove(entry);
         entry.lane = null;
         lane.due.remove(entry);
-        lane.candidates.remove(entry);
         lane.inFlight -= entry.call == 0 ? 0 : 1;
         lane.changedAt = now.nanos();
         if (lane.due.isEmpty()) {

@@ -5,14 +5,11 @@ import java.util.TreeSet;
 /** The due jobs that share an owner, a queue and a group. Each lane has its own window, so none waits for another. */
 final class JobLane {
 
-    /** The group of the jobs that may crash their worker. Other groups are a bulk, or 0 for the single jobs. */
-    static final long SUSPECTS = -1;
-
-    /** The group of the suspects that one more crash makes dead letters. */
-    static final long SOLITARY = -3;
-
-    /** The group of the jobs whose state says that they are running. */
-    static final long RUNNING = -2;
+    /**
+     * The group of the jobs whose state says that they are running. Other groups are a bulk, 0 for the single jobs, or for
+     * those that may crash their worker, their negated {@linkplain JobEntry#concurrency concurrency}.
+     */
+    static final long RUNNING = Long.MIN_VALUE;
 
     /** The group of the {@linkplain JobEntry#isPlaceholder placeholders}. */
     static final long PLACEHOLDERS = Long.MAX_VALUE;
@@ -22,9 +19,6 @@ final class JobLane {
     final JobOwner owner;
     final Key key;
     final TreeSet<JobEntry> due = new TreeSet<>(JobEntry.BY_TIME);
-
-    /** The jobs that this member may be able to start; empty in the lanes of other owners. */
-    final TreeSet<JobEntry> candidates = new TreeSet<>(JobEntry.BY_TIME);
 
     /** The number of jobs that this member has submitted. */
     int inFlight;
@@ -46,7 +40,7 @@ final class JobLane {
 
     /** Returns whether its jobs are marked as running before they start. */
     boolean hasSuspects() {
-        return key.group == SUSPECTS || key.group == SOLITARY;
+        return key.group < 0 && key.group != RUNNING;
     }
 
     void endAdoption() {

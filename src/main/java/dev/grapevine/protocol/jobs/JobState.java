@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.jobs;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.JobPolicy;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,20 +59,8 @@ record JobState(
         return new JobState(next, by, serial, position, time, attempts, failures, crashes, "");
     }
 
-    /** Counts a failed attempt, which shows that the job does not crash its worker. */
-    JobState failed() {
-        return new JobState(phase, owner, serial, position, time, attempts, failures + 1, 0, error);
-    }
-
-    JobState crashed() {
-        return new JobState(phase, owner, serial, position, time, attempts, failures, crashes + 1, error);
-    }
-
-    JobState queued(Origin by, long dueAt, int ended) {
-        return new JobState(Phase.QUEUED, by, serial, position, dueAt, ended, failures, crashes, "");
-    }
-
-    JobState dead(Origin by, long now, int ended, String failure) {
-        return new JobState(Phase.DEAD, by, serial, position, now, ended, failures, crashes, failure);
+    JobState after(JobPolicy.History ended, Phase next, Origin by, long at, String failure) {
+        return new JobState(
+                next, by, serial, position, at, ended.attempts(), ended.failures(), ended.crashes(), failure);
     }
 }

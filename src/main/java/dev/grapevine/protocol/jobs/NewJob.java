@@ -2,6 +2,7 @@ package dev.grapevine.protocol.jobs;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.header.Headers;
+import dev.grapevine.protocol.step.JobPolicy;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,11 @@ public record NewJob(
             check(maxBackoff);
             check(timeout);
             check(retention);
+        }
+
+        JobPolicy decisions() {
+            return new JobPolicy(
+                    maxAttempts, minBackoff * 1_000_000, maxBackoff * 1_000_000, timeout * 1_000_000, true);
         }
     }
 

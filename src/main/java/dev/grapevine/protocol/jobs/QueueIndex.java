@@ -1,34 +1,29 @@
 package dev.grapevine.protocol.jobs;
 
 import dev.grapevine.protocol.frame.CallName;
+import dev.grapevine.protocol.step.JobLanes;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.NavigableSet;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /** The counts of one queue, and the order of its jobs by key, whichever members own them. */
 final class QueueIndex {
 
-    /** The jobs of one key. */
-    private static final class Line {
-        private final TreeSet<JobEntry> jobs = new TreeSet<>(JobEntry.BY_POSITION);
-
-        /** Those that are marked as running. More than one contend for the key. */
-        private List<JobEntry> marked = List.of();
-
-        /** The highest position of a job that may have started. */
-        private long lastPosition;
-    }
-
     final CallName name;
     final Set<JobLane> lanes = new LinkedHashSet<>();
     final Set<JobEntry> dead = new LinkedHashSet<>();
 
-    private final Map<Long, Line> lines = new HashMap<>();
+    private final JobLanes<JobEntry> lines = new JobLanes<>(entry -> entry.orderKey, JobEntry.BY_POSITION);
+
+    /** Those of the lines that are marked as running. More than one contend for their key. */
+    private final JobLanes<JobEntry> marked = new JobLanes<>(entry -> entry.orderKey, JobEntry.BY_POSITION);
+
+    /** The highest position of a job that may have started, for each key with a line. */
+    private final Map<Long, Long> lastPositions = new HashMap<>();
 
     private long waiting;
     private long delayed;
@@ -64,60 +59,53 @@ final class QueueIndex {
 
     void enterLine(JobEntry entry) {
         if (entry.isOrdered()) {
-            Line line = lines.computeIfAbsent(entry.orderKey, key -> new Line());
-            line.jobs.add(entry);
+            lines.add(entry);
             if (entry.state.isRunning()) {
-                line.marked =
-                        Stream.concat(line.marked.stream(), Stream.of(entry)).toList();
+                marked.add(entry);
             }
             if (entry.state.phase() != JobState.Phase.PENDING) {
-                line.lastPosition = Math.max(line.lastPosition, entry.state.position());
+                lastPositions.merge(entry.orderKey, entry.state.position(), Math::max);
             }
         }
     }
 
     /** Returns the jobs of the key that may then proceed: the first, and the marked ones, which may have to give way. */
     List<JobEntry> leaveLine(JobEntry entry) {
-        Line line = entry.isOrdered() ? lines.get(entry.orderKey) : null;
-        if (line == null) {
+        if (!entry.isOrdered()) {
             return List.of();
         }
-        if (line.jobs.remove(entry) && line.jobs.isEmpty()) {
-            lines.remove(entry.orderKey);
+        lines.remove(entry);
+        marked.remove(entry);
+        NavigableSet<JobEntry> line = lines.laneOf(entry);
+        if (line.isEmpty()) {
+            lastPositions.remove(entry.orderKey);
             return List.of();
         }
-        if (line.marked.isEmpty()) {
-            return List.of(line.jobs.first());
-        }
-        line.marked = line.marked.stream().filter(other -> other != entry).toList();
-        return Stream.concat(Stream.of(line.jobs.first()), line.marked.stream()).toList();
+        return Stream.concat(Stream.of(line.first()), marked.laneOf(entry).stream())
+                .toList();
     }
 
     /** Returns whether another job of the key is marked as running. */
     boolean isContended(JobEntry entry) {
-        return entry.isOrdered()
-                && Objects.requireNonNull(lines.get(entry.orderKey)).marked.size() > (entry.state.isRunning() ? 1 : 0);
+        return entry.isOrdered() && marked.laneOf(entry).size() > (entry.state.isRunning() ? 1 : 0);
     }
 
     boolean isBlocked(JobEntry entry) {
-        return entry.isOrdered()
-                && Objects.requireNonNull(lines.get(entry.orderKey)).jobs.first() != entry;
+        return entry.isOrdered() && lines.laneOf(entry).lower(entry) != null;
     }
 
     /** Returns whether a placeholder's job is still in the line, because it is stored or its attempt is in flight. */
     boolean awaitsItsJob(JobEntry entry) {
-        TreeSet<JobEntry> jobs = entry.isPlaceholder && entry.isOrdered()
-                ? Objects.requireNonNull(lines.get(entry.orderKey)).jobs
-                : null;
-        return jobs != null
-                && Stream.of(jobs.lower(entry), jobs.higher(entry))
+        return entry.isPlaceholder
+                && Stream.of(
+                                lines.laneOf(entry).lower(entry),
+                                lines.laneOf(entry).higher(entry))
                         .anyMatch(job -> job != null && job.state.serial() == entry.state.serial());
     }
 
     /** Returns the position after which a new job of a key must be. */
     long lastPosition(long orderKey) {
-        Line line = lines.get(orderKey);
-        return line == null ? 0 : line.lastPosition;
+        return lastPositions.getOrDefault(orderKey, 0L);
     }
 
     JobCounts counts() {

@@ -2,6 +2,7 @@ package dev.grapevine.protocol.jobs;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.frame.CallMessage.Status;
+import dev.grapevine.protocol.step.CallEvent.Cause;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -25,7 +26,7 @@ final class WorkerTracker {
 
     private final JobIndex index;
     private final JobTable table;
-    private final RetryPolicy retries;
+    private final FailureRecorder failures;
     private final JobEffects out;
 
     private final Map<Long, Run> executions = new LinkedHashMap<>();
@@ -35,10 +36,10 @@ final class WorkerTracker {
 
     private final ArrayDeque<Done> done = new ArrayDeque<>();
 
-    WorkerTracker(JobIndex index, JobTable table, RetryPolicy retries, JobEffects out) {
+    WorkerTracker(JobIndex index, JobTable table, FailureRecorder failures, JobEffects out) {
         this.index = index;
         this.table = table;
-        this.retries = retries;
+        this.failures = failures;
         this.out = out;
     }
 
@@ -105,12 +106,15 @@ final class WorkerTracker {
     }
 
     private void record(JobEntry entry, Run run, Status status, String error) {
-        if (status == Status.FAILED || status == Status.FAILED_PERMANENTLY) {
-            retries.failed(entry, run.attempt, index.self, error, status == Status.FAILED);
-        } else if (status == Status.TIMED_OUT) {
-            retries.failed(entry, run.attempt, index.self, "The job timed out (QueueOptions.withTimeout)", true);
-        } else if (entry.call == 0) {
-            retries.interrupted(entry, status == Status.BUSY ? entry.state.attempts() : run.attempt);
+        Cause cause = Cause.of(status);
+        if (cause != Cause.ABANDONED || entry.call == 0) {
+            int attempts = status == Status.BUSY ? entry.state.attempts() : run.attempt;
+            failures.record(
+                    entry,
+                    attempts,
+                    cause,
+                    index.self,
+                    cause == Cause.TIMED_OUT ? "The job timed out (QueueOptions.withTimeout)" : error);
         }
     }
 

@@ -2,10 +2,8 @@ package dev.grapevine.protocol.step;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.MemberId;
-import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallName;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,28 +55,14 @@ public sealed interface CallCommand {
             JobPolicy policy,
             Bytes payload,
             long bulk,
-            JobHistory history)
+            JobPolicy.History history)
             implements CallCommand {
 
         /** Submits a single job that has had no attempt. */
         public Submit(long id, CallName name, @Nullable Object key, JobPolicy policy, Bytes payload) {
-            this(id, name, key, policy, payload, 0, JobHistory.NONE);
+            this(id, name, key, policy, payload, 0, JobPolicy.History.NONE);
         }
     }
-
-    /**
-     * The earlier attempts of a stored job, which is submitted again for each attempt.
-     *
-     * @param attempts their number, which counts toward {@link JobPolicy#maxAttempts}
-     * @param crashes how many members in a row were lost while they may have been running it
-     * @param failedWorkers the workers on which the latest of them failed, the most recent one last
-     */
-    record JobHistory(int attempts, int crashes, List<Origin> failedWorkers) {
-        public static final JobHistory NONE = new JobHistory(0, 0, List.of());
-    }
-
-    /** The retries and the timeout of a job. */
-    record JobPolicy(int maxAttempts, long minBackoff, long maxBackoff, long timeout) {}
 
     /** Cancels a request, a stream or a job. */
     record Cancel(long id) implements CallCommand {}

@@ -58,7 +58,17 @@ public sealed interface CallEvent {
         /** The caller cancelled. */
         CANCELLED,
         /** This member stopped. */
-        STOPPED
+        STOPPED;
+
+        /** Returns the cause for the reply of a worker that has not completed a job. */
+        public static Cause of(CallMessage.Status status) {
+            return switch (status) {
+                case FAILED, UNDECODABLE -> HANDLER_FAILED;
+                case FAILED_PERMANENTLY -> NOT_RETRYABLE;
+                case TIMED_OUT -> TIMED_OUT;
+                default -> ABANDONED;
+            };
+        }
     }
 
     /** An attempt of a job failed, and another will follow. */

@@ -31,7 +31,9 @@ public enum Capability {
     /** Relays stores, calls and leaves, accepts a route beside a stalled link, and marks the end of a repair. */
     FAILOVER(7),
     /** Reads causal contexts whose settled part is replaced by its hash. */
-    SETTLED_CONTEXTS(7);
+    SETTLED_CONTEXTS(7),
+    /** Flags the failure of a job that it cannot decode. */
+    UNDECODABLE_FLAG(7);
 
     /** The newest protocol version of this release. */
     public static final int LATEST_VERSION = 7;

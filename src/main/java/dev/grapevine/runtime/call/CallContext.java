@@ -88,7 +88,7 @@ record CallContext(
         } catch (Throwable error) {
             String reason = CallErrors.describe(error);
             observer.rejected(RejectReason.UNDECODABLE, name.name() + ": " + reason);
-            // The senders of jobs recognize this exception by its description; see JobDispatcher.UNDECODABLE.
+            // Senders of 0.4.0 recognize an undecodable job by this type and text.
             throw new IllegalArgumentException(
                     "Cannot decode the payload with codec " + codec.name() + ": " + reason, error);
         }

@@ -12,6 +12,7 @@ import dev.grapevine.queue.NonRetryableException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -33,6 +34,15 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
 
     private static final Logger log = LoggerFactory.getLogger(Invocation.class);
     private static final ThreadLocal<CallMessage.@Nullable Call> CURRENT = new ThreadLocal<>();
+
+    /** Distinguishes a failure of the codec from the same exception in a handler. */
+    static final class UndecodableJobException extends CompletionException {
+        private static final long serialVersionUID = 1L;
+
+        UndecodableJobException(IllegalArgumentException cause) {
+            super(cause);
+        }
+    }
 
     final LocalHandlers.Registration registration;
 
@@ -262,7 +272,9 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
             return;
         }
         span.fail(error);
-        Status status = error instanceof NonRetryableException ? Status.FAILED_PERMANENTLY : Status.FAILED;
+        Status status = thrown instanceof UndecodableJobException
+                ? Status.UNDECODABLE
+                : error instanceof NonRetryableException ? Status.FAILED_PERMANENTLY : Status.FAILED;
         boolean isStored = JobTag.of(execute.call()) != null; // its dead letter outlives this member's log
         end(status, Bytes.utf8(isStored ? CallErrors.describeWithCause(error) : CallErrors.describe(error)));
         long failures = registration.failures.occurred(context.now(), error);

@@ -330,7 +330,7 @@ public final class JobLoop {
                 post(() -> core.workerStarted(execute.execution(), call.name().name(), tag, call.attempt()));
             }
         } else if (event instanceof CallEvent.RespondersChanged && isActive) {
-            post(core::workersChanged);
+            wake();
         } else if (event instanceof CallEvent.Abort abort) {
             Long deadline = executions.get(abort.execution());
             if (deadline != null) {

@@ -2,6 +2,7 @@ package dev.grapevine.runtime.call;
 
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.jobs.JobCounts;
+import dev.grapevine.protocol.step.JobPolicy;
 import dev.grapevine.queue.BacklogFullException;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.runtime.ingress.StateBudget;
@@ -69,10 +70,10 @@ final class JobUsage {
         return budget.fits(size - excess) && fitsQueues(queue, size, capacity, share);
     }
 
-    /** Returns whether a job stays within a share of both limits of jobs. An empty queue takes a job above its own. */
+    /** Returns whether a job stays within a share of both limits of jobs. */
     private boolean fitsQueues(String queue, long size, long capacity, double share) {
         long used = reserved.getOrDefault(queue, 0L) + of(queue).bytes();
-        return (used == 0 || used + size <= limit(capacity) * share) && total.get() + size <= maxBytes * share;
+        return JobPolicy.fits(used, size, (long) (limit(capacity) * share)) && total.get() + size <= maxBytes * share;
     }
 
     /** One queue leaves a tenth of the total to the others. */

@@ -2,6 +2,7 @@ package dev.grapevine.runtime.call;
 
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.jobs.DeadEntry;
+import dev.grapevine.protocol.step.JobPolicy;
 import dev.grapevine.queue.BacklogFullException;
 import dev.grapevine.queue.DeadLetter;
 import dev.grapevine.runtime.support.StoppedErrors;
@@ -61,7 +62,7 @@ final class QueueState<T> {
         long before;
         do {
             before = bytes.get();
-            if (before > 0 && before > limit - size) {
+            if (!JobPolicy.fits(before, size, limit)) {
                 throw new BacklogFullException("The backlog of " + name + " is full: " + jobs.get()
                         + " unfinished jobs take " + before + " of " + limit + " bytes"
                         + (context.respondersOf(name).isEmpty() ? ", and the queue has no worker" : "")

@@ -12,6 +12,7 @@ import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.jobs.JobTag;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.protocol.step.JobPolicy;
 import dev.grapevine.queue.DeadJob;
 import dev.grapevine.queue.DeadLetter;
 import dev.grapevine.queue.DeadLetterException;
@@ -44,7 +45,7 @@ final class QueueView<T> implements WorkQueue<T> {
 
     private final StoredQueue<T> stored;
     private final Codec<T> codec;
-    private final CallCommand.JobPolicy policy;
+    private final JobPolicy policy;
     private final GrapevineTracing tracing;
     private final Destination destination;
 
@@ -64,11 +65,12 @@ final class QueueView<T> implements WorkQueue<T> {
         this.options = options;
         this.tracing = tracing;
         this.destination = new Destination(Destination.Kind.QUEUE, state.name.name());
-        this.policy = new CallCommand.JobPolicy(
+        this.policy = new JobPolicy(
                 options.maxAttempts(),
                 CallContext.toNanos(options.minBackoff()),
                 CallContext.toNanos(options.maxBackoff()),
-                CallContext.toNanos(options.timeout()));
+                CallContext.toNanos(options.timeout()),
+                false);
     }
 
     @Override
@@ -89,7 +91,12 @@ final class QueueView<T> implements WorkQueue<T> {
 
     private Job<T> jobOf(CallEvent.Execute execute, BooleanSupplier isCancelled) {
         CallMessage.Call call = execute.call();
-        T value = context.decode(codec, call.payload(), state.name);
+        T value;
+        try {
+            value = context.decode(codec, call.payload(), state.name);
+        } catch (IllegalArgumentException error) {
+            throw new Invocation.UndecodableJobException(error);
+        }
         Headers headers = Headers.fromBytes(HeaderedBytes.headersOf(call.payload()));
         JobTag tag = JobTag.of(headers);
         return new ReceivedJob<>(
@@ -217,7 +224,7 @@ final class QueueView<T> implements WorkQueue<T> {
                 policy,
                 payload,
                 bulk,
-                CallCommand.JobHistory.NONE);
+                JobPolicy.History.NONE);
         JobCall<T> call = new JobCall<>(context, state, job, submit, hasSpan, listener);
         state.acquire(call.size(), bulk == 0 ? options.backlogBytes() : Long.MAX_VALUE);
         return call;

@@ -10,7 +10,7 @@ import dev.grapevine.protocol.frame.CallMessage.Reply;
 import dev.grapevine.protocol.frame.CallMessage.Status;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallCommand;
-import dev.grapevine.protocol.step.CallCommand.JobPolicy;
+import dev.grapevine.protocol.step.JobPolicy;
 import java.util.Map;
 
 /** Members, commands and messages for the tests of {@link CallCore}. */
@@ -37,7 +37,8 @@ final class CallFixtures {
     }
 
     static CallCommand job(long id) {
-        return new CallCommand.Submit(id, QUEUE, null, new JobPolicy(3, SECOND, SECOND, 60 * SECOND), Bytes.EMPTY);
+        return new CallCommand.Submit(
+                id, QUEUE, null, new JobPolicy(3, SECOND, SECOND, 60 * SECOND, false), Bytes.EMPTY);
     }
 
     /** Returns the message for a new request or job without a payload. */

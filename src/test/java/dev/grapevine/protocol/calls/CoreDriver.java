@@ -40,6 +40,7 @@ final class CoreDriver implements ClusterView {
 
     boolean peersMoveRequests = true;
     boolean peersAnswerPolls = true;
+    boolean peersFlagUndecodable = true;
     boolean peersHaveLeft;
     boolean isPartial;
     boolean hasUnstoredData;
@@ -174,7 +175,11 @@ final class CoreDriver implements ClusterView {
 
     @Override
     public boolean supports(Origin peer, Capability capability) {
-        return capability == Capability.FAILOVER ? peersAnswerPolls : peersMoveRequests;
+        return switch (capability) {
+            case FAILOVER -> peersAnswerPolls;
+            case UNDECODABLE_FLAG -> peersFlagUndecodable;
+            default -> peersMoveRequests;
+        };
     }
 
     @Override

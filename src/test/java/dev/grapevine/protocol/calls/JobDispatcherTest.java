@@ -15,22 +15,24 @@ import dev.grapevine.protocol.frame.CallMessage.Offer;
 import dev.grapevine.protocol.frame.CallMessage.Reply;
 import dev.grapevine.protocol.frame.CallMessage.Status;
 import dev.grapevine.protocol.step.CallCommand;
-import dev.grapevine.protocol.step.CallCommand.JobHistory;
-import dev.grapevine.protocol.step.CallCommand.JobPolicy;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.CallEvent.Cause;
 import dev.grapevine.protocol.step.CallEvent.Failed;
 import dev.grapevine.protocol.step.CallEvent.Stall;
 import dev.grapevine.protocol.step.CallEvent.Stalled;
+import dev.grapevine.protocol.step.JobPolicy;
+import dev.grapevine.protocol.step.JobPolicy.History;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class JobDispatcherTest {
 
-    /** As 0.3.0 sends it. */
+    /** As every release sends it. */
     private static final Bytes UNDECODABLE =
             Bytes.utf8("IllegalArgumentException: Cannot decode the payload with codec json: unknown constant");
 
@@ -158,7 +160,29 @@ class JobDispatcherTest {
     }
 
     @Test
-    void anUndecodableJobKeepsItsOnlyAttemptForAWorkerThatStartsLater() {
+    void aHandlersFailureCountsEvenIfItReadsLikeOneOfTheCodec() {
+        ScriptedPeer worker = worker(2, 1);
+        node.apply(stored(1));
+
+        worker.send(new Reply(jobs(worker).get(0), Status.FAILED, 0, UNDECODABLE));
+
+        assertThat(node.takeEvents())
+                .containsExactly(new Failed(1, Cause.HANDLER_FAILED, worker.member, UNDECODABLE, 1));
+    }
+
+    @Test
+    void jobsOfOneKeyRunInTheOrderOfTheirArrivalWhateverTheirIds() {
+        ScriptedPeer worker = worker(2, 4);
+        LongStream.of(3, 1, 2)
+                .forEach(id -> node.apply(new CallCommand.Submit(id, QUEUE, "key", policy(3, false), Bytes.EMPTY)));
+
+        assertThat(runAll(worker)).containsExactly(3L, 1L, 2L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anUndecodableJobKeepsItsOnlyAttemptForAWorkerThatStartsLater(boolean isFlagged) {
+        node.peersFlagUndecodable = isFlagged;
         ScriptedPeer old = worker(2, 1);
         node.apply(stored(1));
         refuseToDecodeFor(300, old);
@@ -305,7 +329,9 @@ class JobDispatcherTest {
     private void refuseToDecodeFor(int seconds, ScriptedPeer worker) {
         for (int second = 0; second < seconds; second++) {
             node.advance(1_000);
-            jobs(worker).forEach(id -> worker.send(new Reply(id, Status.FAILED, 0, UNDECODABLE)));
+            jobs(worker)
+                    .forEach(id -> worker.send(new Reply(
+                            id, node.peersFlagUndecodable ? Status.UNDECODABLE : Status.FAILED, 0, UNDECODABLE)));
         }
     }
 
@@ -323,15 +349,15 @@ class JobDispatcherTest {
     }
 
     private static CallCommand stored(long id, List<Origin> failedOn) {
-        JobHistory history = new JobHistory(failedOn.size(), 0, failedOn);
-        return new CallCommand.Submit(id, QUEUE, null, policy(failedOn.size() + 1), Bytes.EMPTY, 0, history);
+        History history = new History(failedOn.size(), failedOn.size(), 0, failedOn);
+        return new CallCommand.Submit(id, QUEUE, null, policy(100, true), Bytes.EMPTY, 0, history);
     }
 
     private static CallCommand bulk(long id, long bulk) {
-        return new CallCommand.Submit(id, QUEUE, null, policy(3), Bytes.EMPTY, bulk, JobHistory.NONE);
+        return new CallCommand.Submit(id, QUEUE, null, policy(3, false), Bytes.EMPTY, bulk, History.NONE);
     }
 
-    private static JobPolicy policy(int maxAttempts) {
-        return new JobPolicy(maxAttempts, SECOND, SECOND, 60 * SECOND);
+    private static JobPolicy policy(int maxAttempts, boolean isStored) {
+        return new JobPolicy(maxAttempts, SECOND, SECOND, 60 * SECOND, isStored);
     }
 }

@@ -13,12 +13,12 @@ import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.frame.CallSegment;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallCommand.Emit;
-import dev.grapevine.protocol.step.CallCommand.JobPolicy;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.CallEvent.Cause;
 import dev.grapevine.protocol.step.CallEvent.Execute;
 import dev.grapevine.protocol.step.CallEvent.Failed;
 import dev.grapevine.protocol.step.CallEvent.Replied;
+import dev.grapevine.protocol.step.JobPolicy;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -102,7 +102,7 @@ class LossyLinkTest {
 
     private static final class Side {
 
-        private static final JobPolicy PERSISTENT = new JobPolicy(1_000, SECOND, SECOND, 60 * SECOND);
+        private static final JobPolicy PERSISTENT = new JobPolicy(1_000, SECOND, SECOND, 60 * SECOND, false);
 
         final CoreDriver node;
         final Member peer;

@@ -1,0 +1,55 @@
+package dev.grapevine.protocol.jobs;
+
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.CallEvent.Cause;
+import dev.grapevine.protocol.step.JobPolicy;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** Stores what the {@link JobPolicy} decides after an attempt without success. */
+final class FailureRecorder {
+
+    private final JobIndex index;
+    private final JobTable table;
+    private final RandomGenerator random;
+    private final JobEffects out;
+
+    FailureRecorder(JobIndex index, JobTable table, RandomGenerator random, JobEffects out) {
+        this.index = index;
+        this.table = table;
+        this.random = random;
+        this.out = out;
+    }
+
+    /** Records an attempt that was withdrawn, or whose worker is gone. */
+    void record(JobEntry entry, int attempts, Cause cause) {
+        record(entry, attempts, cause, null, "");
+    }
+
+    void record(JobEntry entry, int attempts, Cause cause, @Nullable Origin worker, String error) {
+        if (entry.isPlaceholder) {
+            table.remove(entry);
+            return;
+        }
+        JobState state = entry.state;
+        JobPolicy policy = entry.decode().job().policy().decisions();
+        JobPolicy.History history = policy.after(entry.history(), attempts, cause, worker);
+        long delay = policy.delay(history, cause, random);
+        long now = index.now().wallMillis();
+        entry.failedWorkers = delay == JobPolicy.NEVER ? List.of() : history.failedWorkers();
+        if (delay == JobPolicy.NEVER) {
+            String reason = cause == Cause.RESPONDER_LOST
+                    ? history.crashes() + " members in a row were lost while they ran the job; it may crash them"
+                    : error;
+            table.update(entry, state.after(history, JobState.Phase.DEAD, index.self, now, reason));
+            out.gaveUp(new DeadEntry(entry));
+            return;
+        } else if (attempts > state.attempts()) {
+            out.retried(entry.queue.name.name());
+        }
+        boolean keepsPlace = delay == 0 && history.failures() == state.failures();
+        long dueAt = keepsPlace ? state.time() : now + delay / 1_000_000;
+        table.update(entry, state.after(history, JobState.Phase.QUEUED, index.self, dueAt, ""));
+    }
+}

@@ -1,0 +1,101 @@
+package dev.grapevine.protocol.step;
+
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.CallEvent.Cause;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides what follows an attempt of a job, whether that was sent or enqueued. Durations are in nanoseconds.
+ *
+ * @param isStored whether the job was enqueued. Its owner then submits one attempt at a time, and only its handler's
+ *     failures count toward {@code maxAttempts}
+ */
+public record JobPolicy(int maxAttempts, long minBackoff, long maxBackoff, long timeout, boolean isStored) {
+
+    /** The delay of a job that gets no further attempt. */
+    public static final long NEVER = -1;
+
+    /** The concurrency of the jobs that are not suspected of crashing their workers. */
+    public static final int UNLIMITED = Integer.MAX_VALUE;
+
+    /** The first loss of a worker is hardly the job's fault. */
+    private static final int SUSPECT_CRASHES = 2;
+
+    /** The number of stored suspects that run together, so that one more crash narrows them down. */
+    private static final int SUSPECT_GROUP = 16;
+
+    private static final int MAX_CRASHES = 4;
+
+    /** Lets crashed members restart. */
+    private static final long CRASH_BACKOFF_NANOS = 30_000_000_000L;
+
+    private static final int MAX_FAILED_WORKERS = 16;
+
+    /**
+     * The attempts of a job that have ended.
+     *
+     * @param failures those that count toward {@code maxAttempts}
+     * @param crashes how many members were lost while they may have been running it; for a stored job, in a row
+     * @param failedWorkers the workers of the latest failures
+     */
+    public record History(int attempts, int failures, int crashes, List<Origin> failedWorkers) {
+        public static final History NONE = new History(0, 0, 0, List.of());
+    }
+
+    /** Returns whether a queue has capacity for a job. An empty one takes a job of any size. */
+    public static boolean fits(long used, long size, long capacity) {
+        return used == 0 || used <= capacity - size;
+    }
+
+    /** Returns the history after an attempt without success, with which {@code attempts} have ended. */
+    public History after(History before, int attempts, Cause cause, @Nullable Origin worker) {
+        int crashes = before.crashes + (cause == Cause.RESPONDER_LOST ? 1 : 0);
+        if (isStored && isInterruption(cause)) {
+            return new History(attempts, before.failures, crashes, before.failedWorkers);
+        }
+        List<Origin> workers = Stream.concat(Stream.ofNullable(worker), before.failedWorkers.stream())
+                .distinct()
+                .limit(MAX_FAILED_WORKERS)
+                .toList();
+        return new History(attempts, before.failures + 1, isStored ? 0 : crashes, workers);
+    }
+
+    /** Returns the time from the attempt that has produced a history until the next one, or {@link #NEVER}. */
+    public long delay(History history, Cause cause, RandomGenerator random) {
+        if (isStored && isInterruption(cause)) {
+            int suspicion = cause == Cause.RESPONDER_LOST ? history.crashes : 0;
+            return suspicion >= MAX_CRASHES
+                    ? NEVER
+                    : suspicion < SUSPECT_CRASHES
+                            ? 0
+                            : jittered((double) CRASH_BACKOFF_NANOS * (suspicion - 1), random);
+        } else if (cause == Cause.NOT_RETRYABLE || history.failures >= maxAttempts) {
+            return NEVER;
+        } else if (isInterruption(cause) && history.failures == 1) {
+            return 0;
+        }
+        return jittered(Math.min((double) maxBackoff, Math.scalb((double) minBackoff, history.failures - 1)), random);
+    }
+
+    /** Returns how many jobs with such a history may run together: per owner if they are stored, otherwise per worker. */
+    public int concurrency(History history) {
+        if (!isStored) { // isolated earlier if it cannot afford another loss
+            return history.crashes >= Math.min(SUSPECT_CRASHES, maxAttempts - history.failures) ? 1 : UNLIMITED;
+        }
+        return history.crashes < SUSPECT_CRASHES ? UNLIMITED : history.crashes == SUSPECT_CRASHES ? SUSPECT_GROUP : 1;
+    }
+
+    private static boolean isInterruption(Cause cause) {
+        return cause == Cause.RESPONDER_LOST
+                || cause == Cause.ABANDONED
+                || cause == Cause.CANCELLED
+                || cause == Cause.STOPPED;
+    }
+
+    private static long jittered(double nanos, RandomGenerator random) {
+        return (long) (nanos * (1 + random.nextDouble() / 4));
+    }
+}
