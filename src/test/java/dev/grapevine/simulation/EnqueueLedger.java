@@ -23,6 +23,8 @@ final class EnqueueLedger {
         CANCELLED,
         ORDERED,
         DELAYED_ORDERED,
+        /** Cancelled once it is accepted, when it may be running. */
+        CANCELLED_ORDERED,
         /** Enqueued under one id by two members. */
         DUPLICATED,
         /** Fails in its first two attempts. */
@@ -53,7 +55,11 @@ final class EnqueueLedger {
         }
 
         boolean hasKey() {
-            return kind == Kind.ORDERED || kind == Kind.DELAYED_ORDERED;
+            return kind == Kind.ORDERED || kind == Kind.DELAYED_ORDERED || kind == Kind.CANCELLED_ORDERED;
+        }
+
+        boolean isToBeCancelled() {
+            return kind == Kind.CANCELLED || kind == Kind.CANCELLED_ORDERED;
         }
 
         @Override
@@ -128,7 +134,7 @@ final class EnqueueLedger {
         for (Entry entry : entries) {
             DeadJob<String> letter = letters.get(entry.number);
             if (letter == null) {
-                boolean isExempt = entry.id == null || entry.kind == Kind.CANCELLED || entry.mayBeLost;
+                boolean isExempt = entry.id == null || entry.isToBeCancelled() || entry.mayBeLost;
                 check(entry.completions > 0 || isExempt, entry + " was accepted and is lost");
             } else if (isGraceful || !letter.error().contains("were lost")) {
                 check(entry.kind == Kind.BROKEN, entry + " was given up: " + letter);

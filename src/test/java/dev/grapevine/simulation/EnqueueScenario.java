@@ -224,9 +224,9 @@ final class EnqueueScenario {
         queue.enqueue(value, options)
                 .doOnNext(id ->
                         ledger.accepted(entry, id, isAlone(node) ? node.self().origin() : null))
-                .filter(id -> entry.kind == Kind.CANCELLED)
+                .filter(id -> entry.isToBeCancelled())
                 .flatMap(id -> queue(random.nextInt(cluster.size())).cancel(id))
-                .doOnNext(isCancelled -> entry.isCancelled = isCancelled)
+                .doOnNext(isCancelled -> entry.isCancelled = isCancelled && !entry.hasKey())
                 .onErrorComplete()
                 .subscribe();
     }
