@@ -159,7 +159,7 @@ final class AttemptScheduler implements JobIndex.Listener {
                 id,
                 entry.queue.name,
                 entry.isOrdered() ? tag : null, // a key of its own keeps it off bad links
-                job.policy().decisions(),
+                job.policy(),
                 HeaderedBytes.of(job.payload(), tag.addTo(job.headers()).toBytes()),
                 job.bulk(),
                 entry.history());

@@ -33,7 +33,7 @@ final class FailureRecorder {
             return;
         }
         JobState state = entry.state;
-        JobPolicy policy = entry.decode().job().policy().decisions();
+        JobPolicy policy = entry.decode().job().policy();
         JobPolicy.History history = policy.after(entry.history(), attempts, cause, worker);
         long delay = policy.delay(history, cause, random);
         long now = index.now().wallMillis();

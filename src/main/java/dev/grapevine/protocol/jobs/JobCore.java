@@ -169,7 +169,15 @@ public final class JobCore {
         NewJob job = entry.decode().job();
         enqueue(
                 key,
-                new NewJob(true, 0, job.orderKey(), job.bulk(), job.policy(), job.headers(), job.payload()),
+                new NewJob(
+                        true,
+                        0,
+                        job.orderKey(),
+                        job.bulk(),
+                        job.policy(),
+                        job.retention(),
+                        job.headers(),
+                        job.payload()),
                 0,
                 index.now().wallMillis());
         return true;

@@ -94,7 +94,7 @@ final class JobEntry {
     int concurrency() {
         return state.crashes() == 0
                 ? JobPolicy.UNLIMITED
-                : decode().job().policy().decisions().concurrency(history());
+                : decode().job().policy().concurrency(history());
     }
 
     boolean isOrdered() {

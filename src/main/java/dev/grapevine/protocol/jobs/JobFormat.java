@@ -5,6 +5,7 @@ import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.header.Headers;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.JobPolicy;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
@@ -68,8 +69,8 @@ public final class JobFormat {
             return null;
         }
         long orderKey = HexFormat.fromHexDigitsToLong(id, 1, 17);
-        NewJob job = new NewJob(
-                false, 0, orderKey, JobLane.PLACEHOLDERS, new NewJob.Policy(0, 0, 0, 0, 0), Headers.EMPTY, Bytes.EMPTY);
+        JobPolicy policy = new JobPolicy(0, 0, 0, 0, true);
+        NewJob job = new NewJob(false, 0, orderKey, JobLane.PLACEHOLDERS, policy, 0, Headers.EMPTY, Bytes.EMPTY);
         return new StoredJob(state.owner(), state.serial(), state.position(), 0, job);
     }
 
@@ -138,10 +139,10 @@ public final class JobFormat {
                 .putLong(orderKey == null ? 0 : orderKey)
                 .putLong(job.bulk())
                 .putInt(job.policy().maxAttempts())
-                .putLong(job.policy().minBackoff())
-                .putLong(job.policy().maxBackoff())
-                .putLong(job.policy().timeout())
-                .putLong(job.policy().retention());
+                .putLong(NewJob.millis(job.policy().minBackoff()))
+                .putLong(NewJob.millis(job.policy().maxBackoff()))
+                .putLong(NewJob.millis(job.policy().timeout()))
+                .putLong(job.retention());
         return Bytes.wrap(put(put(out, job.headers().toBytes()), job.payload()).array());
     }
 
@@ -160,10 +161,11 @@ public final class JobFormat {
             long delay = in.getLong();
             long orderKey = in.getLong();
             long bulk = in.getLong();
-            var policy = new NewJob.Policy(in.getInt(), in.getLong(), in.getLong(), in.getLong(), in.getLong());
+            var policy = new JobPolicy(in.getInt(), nanos(in), nanos(in), nanos(in), true);
+            long retention = in.getLong();
             Headers headers = Headers.fromBytes(field(in, value));
             Long key = (flags & 1) == 0 ? null : orderKey;
-            NewJob job = new NewJob((flags & 2) != 0, delay, key, bulk, policy, headers, field(in, value));
+            NewJob job = new NewJob((flags & 2) != 0, delay, key, bulk, policy, retention, headers, field(in, value));
             return new StoredJob(owner, serial, position, enqueuedAt, job);
         } catch (BufferUnderflowException | IndexOutOfBoundsException | IllegalArgumentException malformed) {
             return null;
@@ -209,6 +211,10 @@ public final class JobFormat {
 
     private static ByteBuffer put(ByteBuffer out, Origin origin) {
         return out.putLong(origin.id().high()).putLong(origin.id().low()).putLong(origin.epoch());
+    }
+
+    private static long nanos(ByteBuffer in) {
+        return NewJob.check(in.getLong()) * 1_000_000;
     }
 
     private static Origin origin(ByteBuffer in) {

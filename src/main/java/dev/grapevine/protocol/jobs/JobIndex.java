@@ -173,7 +173,7 @@ final class JobIndex {
         entry.state = owner == null ? state : state.with(state.phase(), owner.origin);
         entry.queue.enterLine(entry);
         if (owner == null) {
-            entry.time = state.time() + job.job().policy().retention();
+            entry.time = state.time() + job.job().retention();
             deadLetters.add(entry);
         } else {
             owner.jobs++;

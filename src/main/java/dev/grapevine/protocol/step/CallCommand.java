@@ -43,7 +43,7 @@ public sealed interface CallCommand {
     record More(long id, int demand) implements CallCommand {}
 
     /**
-     * Enqueues a job.
+     * Submits a job.
      *
      * @param key jobs with equal keys run one after the other; null for no order
      * @param bulk identifies the bulk call that the job belongs to, or 0 for a single job
@@ -56,13 +56,7 @@ public sealed interface CallCommand {
             Bytes payload,
             long bulk,
             JobPolicy.History history)
-            implements CallCommand {
-
-        /** Submits a single job that has had no attempt. */
-        public Submit(long id, CallName name, @Nullable Object key, JobPolicy policy, Bytes payload) {
-            this(id, name, key, policy, payload, 0, JobPolicy.History.NONE);
-        }
-    }
+            implements CallCommand {}
 
     /** Cancels a request, a stream or a job. */
     record Cancel(long id) implements CallCommand {}

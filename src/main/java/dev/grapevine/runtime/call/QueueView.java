@@ -65,12 +65,17 @@ final class QueueView<T> implements WorkQueue<T> {
         this.options = options;
         this.tracing = tracing;
         this.destination = new Destination(Destination.Kind.QUEUE, state.name.name());
-        this.policy = new JobPolicy(
-                options.maxAttempts(),
+        this.policy = policy(options, false);
+    }
+
+    /** The options have different defaults for {@code enqueue} and {@code send}. */
+    static JobPolicy policy(QueueOptions<?> options, boolean isStored) {
+        return new JobPolicy(
+                isStored ? options.enqueueMaxAttempts() : options.maxAttempts(),
                 CallContext.toNanos(options.minBackoff()),
-                CallContext.toNanos(options.maxBackoff()),
+                CallContext.toNanos(isStored ? options.enqueueMaxBackoff() : options.maxBackoff()),
                 CallContext.toNanos(options.timeout()),
-                false);
+                isStored);
     }
 
     @Override

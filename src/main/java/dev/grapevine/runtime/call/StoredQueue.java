@@ -14,6 +14,7 @@ import dev.grapevine.protocol.jobs.JobFormat;
 import dev.grapevine.protocol.jobs.JobIds;
 import dev.grapevine.protocol.jobs.JobTag;
 import dev.grapevine.protocol.jobs.NewJob;
+import dev.grapevine.protocol.step.JobPolicy;
 import dev.grapevine.queue.DeadJob;
 import dev.grapevine.queue.DeadLetter;
 import dev.grapevine.queue.JobOptions;
@@ -62,7 +63,7 @@ final class StoredQueue<T> {
     private final QueueOptions<T> options;
     private final GrapevineTracing tracing;
     private final Destination destination;
-    private final NewJob.Policy policy;
+    private final JobPolicy policy;
 
     /** Creates the queue; {@code loop} throws unless the node is running. */
     StoredQueue(
@@ -81,16 +82,7 @@ final class StoredQueue<T> {
         this.options = options;
         this.tracing = tracing;
         this.destination = new Destination(Destination.Kind.QUEUE, name.name());
-        this.policy = new NewJob.Policy(
-                options.enqueueMaxAttempts(),
-                millis(options.minBackoff()),
-                millis(options.enqueueMaxBackoff()),
-                millis(options.timeout()),
-                millis(options.deadLetterRetention()));
-    }
-
-    private static long millis(Duration duration) {
-        return Math.min(NewJob.MAX_MILLIS, (CallContext.toNanos(duration) + 999_999) / 1_000_000);
+        this.policy = QueueView.policy(options, true);
     }
 
     Mono<PreparedJob> prepare(T job, JobOptions jobOptions) {
@@ -223,10 +215,11 @@ final class StoredQueue<T> {
             this.key = JobFormat.key(name.name(), id);
             this.job = new NewJob(
                     given != null,
-                    millis(jobOptions.delay()),
+                    NewJob.millis(CallContext.toNanos(jobOptions.delay())),
                     order == null ? null : JobIds.hash(QueueView.checkKey(order).toString()),
                     bulk,
                     policy,
+                    NewJob.millis(CallContext.toNanos(options.deadLetterRetention())),
                     jobOptions.headers(),
                     payload);
             String problem = problem(job);

@@ -38,7 +38,13 @@ final class CallFixtures {
 
     static CallCommand job(long id) {
         return new CallCommand.Submit(
-                id, QUEUE, null, new JobPolicy(3, SECOND, SECOND, 60 * SECOND, false), Bytes.EMPTY);
+                id,
+                QUEUE,
+                null,
+                new JobPolicy(3, SECOND, SECOND, 60 * SECOND, false),
+                Bytes.EMPTY,
+                0,
+                JobPolicy.History.NONE);
     }
 
     /** Returns the message for a new request or job without a payload. */

@@ -174,7 +174,8 @@ class JobDispatcherTest {
     void jobsOfOneKeyRunInTheOrderOfTheirArrivalWhateverTheirIds() {
         ScriptedPeer worker = worker(2, 4);
         LongStream.of(3, 1, 2)
-                .forEach(id -> node.apply(new CallCommand.Submit(id, QUEUE, "key", policy(3, false), Bytes.EMPTY)));
+                .forEach(id -> node.apply(
+                        new CallCommand.Submit(id, QUEUE, "key", policy(3, false), Bytes.EMPTY, 0, History.NONE)));
 
         assertThat(runAll(worker)).containsExactly(3L, 1L, 2L);
     }

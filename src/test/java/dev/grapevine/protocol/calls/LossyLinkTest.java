@@ -142,7 +142,14 @@ class LossyLinkTest {
                 byte[] content = new byte[random.nextInt(random.nextInt(20) == 0 ? 200_000 : 100)];
                 random.nextBytes(content);
                 CallCommand command = random.nextBoolean()
-                        ? new CallCommand.Submit(id, name(true, peerNumber), id % 5, PERSISTENT, Bytes.wrap(content))
+                        ? new CallCommand.Submit(
+                                id,
+                                name(true, peerNumber),
+                                id % 5,
+                                PERSISTENT,
+                                Bytes.wrap(content),
+                                0,
+                                JobPolicy.History.NONE)
                         : new CallCommand.Request(
                                 id, name(false, peerNumber), 150 * SECOND, 0, null, null, Bytes.wrap(content));
                 commands.put(id, command);

@@ -13,6 +13,7 @@ import dev.grapevine.header.Headers;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.CallCommand;
+import dev.grapevine.protocol.step.JobPolicy;
 import dev.grapevine.protocol.step.Time;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,9 +54,9 @@ class JobCoreTest {
 
     @Test
     void version1OfTheStoredFormatIsReadAndWritten() {
-        var policy = new NewJob.Policy(10, 11, 12, 13, 14);
+        var policy = new JobPolicy(10, 11_000_000, 12_000_000, 13_000_000, true);
         var job = new StoredJob(
-                GONE, 4, 5, 6, new NewJob(true, 7, 8L, 9, policy, Headers.of("k", "v"), Bytes.utf8("hi")));
+                GONE, 4, 5, 6, new NewJob(true, 7, 8L, 9, policy, 14, Headers.of("k", "v"), Bytes.utf8("hi")));
         var state = new JobState(JobState.Phase.DEAD, GONE, 4, 5, 6, 7, 6, 8, "no");
 
         assertThat(JobFormat.job(hex(JOB_1))).isEqualTo(job);
@@ -151,12 +152,12 @@ class JobCoreTest {
 
     @Test
     void delayedJobsNeedATurnOnlyEveryTenSeconds() {
-        var policy = new NewJob.Policy(1, 0, 0, 1, 0);
+        var policy = new JobPolicy(1, 0, 0, 1, true);
         turn(Duration.ZERO);
         for (int i = 0; i < 1_000; i++) {
             core.enqueue(
                     JobFormat.key("mails", "job" + i),
-                    new NewJob(false, 60_000 + i, null, 0, policy, Headers.EMPTY, Bytes.EMPTY),
+                    new NewJob(false, 60_000 + i, null, 0, policy, 0, Headers.EMPTY, Bytes.EMPTY),
                     0,
                     millis);
         }
@@ -166,9 +167,9 @@ class JobCoreTest {
 
     @Test
     void theDelayOfAJobThatIsOfferedDuringATurnCountsFromTheOffer() {
-        var policy = new NewJob.Policy(1, 0, 0, 1, 0);
+        var policy = new JobPolicy(1, 0, 0, 1, true);
         turn(Duration.ZERO);
-        core.enqueue(KEY, new NewJob(false, 1_000, null, 0, policy, Headers.EMPTY, Bytes.EMPTY), 0, millis + 3);
+        core.enqueue(KEY, new NewJob(false, 1_000, null, 0, policy, 0, Headers.EMPTY, Bytes.EMPTY), 0, millis + 3);
         core.written(store);
 
         turn(Duration.ofMillis(1_002));
