@@ -174,26 +174,21 @@ final class JobDispatcher {
             return true;
         }
         worker.window = Math.max(worker.concurrency, reply.window());
-        switch (reply.status()) {
+        switch (isDescribedAsUndecodable(session, reply) ? CallMessage.Status.UNDECODABLE : reply.status()) {
             case VALUE, LAST -> step.reject(RejectReason.UNREQUESTED_CHUNK, session, "a value in reply to a job");
             case COMPLETED -> succeeded(job, worker);
-            case FAILED, UNDECODABLE, FAILED_PERMANENTLY, TIMED_OUT, ABANDONED -> {
-                if (isUndecodable(session, reply)) {
-                    undecodable(job, worker, reply.payload());
-                } else {
-                    failed(job, worker, Cause.of(reply.status()), reply.payload());
-                }
-            }
+            case UNDECODABLE -> undecodable(job, worker, reply.payload());
+            case FAILED, FAILED_PERMANENTLY, TIMED_OUT, ABANDONED ->
+                failed(job, worker, Cause.of(reply.status()), reply.payload());
             case BUSY, NOT_SERVED -> refused(job, worker, reply.status());
         }
         return true;
     }
 
-    private boolean isUndecodable(Session session, Reply reply) {
-        return reply.status() == CallMessage.Status.UNDECODABLE
-                || (reply.status() == CallMessage.Status.FAILED
-                        && !sessions.supports(session, Capability.UNDECODABLE_FLAG)
-                        && reply.payload().utf8().startsWith(UNDECODABLE));
+    private boolean isDescribedAsUndecodable(Session session, Reply reply) {
+        return reply.status() == CallMessage.Status.FAILED
+                && !sessions.supports(session, Capability.UNDECODABLE_FLAG)
+                && reply.payload().utf8().startsWith(UNDECODABLE);
     }
 
     private void takeBack(OpenJob job, Responder worker) {

@@ -167,19 +167,9 @@ public final class JobCore {
             return false;
         }
         NewJob job = entry.decode().job();
-        enqueue(
-                key,
-                new NewJob(
-                        true,
-                        0,
-                        job.orderKey(),
-                        job.bulk(),
-                        job.policy(),
-                        job.retention(),
-                        job.headers(),
-                        job.payload()),
-                0,
-                index.now().wallMillis());
+        job = new NewJob(
+                true, 0, job.orderKey(), job.bulk(), job.policy(), job.retention(), job.headers(), job.payload());
+        enqueue(key, job, 0, index.now().wallMillis());
         return true;
     }
 

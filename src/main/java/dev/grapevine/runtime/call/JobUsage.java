@@ -67,13 +67,13 @@ final class JobUsage {
     /** Returns whether a job stays within all limits. A share above 1 also exceeds the state budget, by a quarter as much. */
     boolean fits(String queue, long size, long capacity, double share) {
         long excess = (long) (Math.max(0, share - 1) * budget.limit() / 4);
-        return budget.fits(size - excess) && fitsQueues(queue, size, capacity, share);
+        return budget.fits(size - excess)
+                && JobPolicy.fits(used(queue), size, (long) (limit(capacity) * share))
+                && total.get() + size <= maxBytes * share;
     }
 
-    /** Returns whether a job stays within a share of both limits of jobs. */
-    private boolean fitsQueues(String queue, long size, long capacity, double share) {
-        long used = reserved.getOrDefault(queue, 0L) + of(queue).bytes();
-        return JobPolicy.fits(used, size, (long) (limit(capacity) * share)) && total.get() + size <= maxBytes * share;
+    private long used(String queue) {
+        return reserved.getOrDefault(queue, 0L) + of(queue).bytes();
     }
 
     /** One queue leaves a tenth of the total to the others. */
@@ -85,7 +85,7 @@ final class JobUsage {
         if (!budget.fits(size)) {
             return new BacklogFullException("Cannot enqueue a job in queue '" + queue + "': " + budget.refuse());
         }
-        long used = reserved.getOrDefault(queue, 0L) + of(queue).bytes();
+        long used = used(queue);
         String full = "Queue '" + queue + "' is full" + circumstance + ". ";
         if ((double) used / limit(capacity) >= (double) total.get() / maxBytes) {
             String setting =
