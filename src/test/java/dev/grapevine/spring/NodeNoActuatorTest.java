@@ -97,6 +97,8 @@ class NodeNoActuatorTest {
                             "grapevineLeases",
                             "grapevineScheduledTasks",
                             "grapevineSeedMigrations",
+                            "grapevinePropertyInspector",
+                            "grapevineUnquotingAdvisor",
                             "grapevineListenerFactory",
                             "grapevineMembershipLifecycle",
                             "grapevineReadiness",

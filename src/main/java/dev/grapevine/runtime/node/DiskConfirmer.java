@@ -60,7 +60,7 @@ final class DiskConfirmer {
                 .then(Mono.defer(
                         () -> Mono.justOrEmpty(node.storage().logFailure()).<Void>flatMap(Mono::error)))
                 .subscribeOn(eventLoop)
-                .retryWhen(Retry.fixedDelay(Long.MAX_VALUE, RETRY).jitter(0).scheduler(eventLoop));
+                .retryWhen(Retry.from(failures -> failures.concatMap(failure -> Mono.delay(RETRY, eventLoop))));
     }
 
     /** Completes unless the local log has failed and no other member stores the writes so far. One call at a time. */
