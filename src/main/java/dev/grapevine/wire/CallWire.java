@@ -1,6 +1,5 @@
 package dev.grapevine.wire;
 
-import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallMessage.Call;
@@ -54,7 +53,8 @@ final class CallWire {
             Status.TIMED_OUT,
             Status.ABANDONED,
             Status.BUSY,
-            Status.NOT_SERVED);
+            Status.NOT_SERVED,
+            Status.UNDECODABLE);
 
     private CallWire() {}
 
@@ -123,13 +123,9 @@ final class CallWire {
     private static int openReply(WireWriter out, Reply reply) {
         int block = out.open(REPLY);
         out.writeVarint(reply.id(), "id");
-        boolean isUndecodable = reply.status() == Status.UNDECODABLE;
-        out.writeVarint(STATUSES.indexOf(isUndecodable ? Status.FAILED : reply.status()), "status");
+        out.writeVarint(STATUSES.indexOf(reply.status()), "status");
         out.writeVarint(reply.window(), "window");
         out.writeBytes(reply.payload());
-        if (isUndecodable) {
-            out.writeBoolean(true);
-        }
         return block;
     }
 
@@ -202,9 +198,7 @@ final class CallWire {
         long id = in.readVarint("id");
         Status status = STATUSES.get(in.readInt(STATUSES.size() - 1, "status"));
         int window = in.readInt(Integer.MAX_VALUE, "window");
-        Bytes payload = in.readBytes("payload");
-        boolean isUndecodable = status == Status.FAILED && in.remaining() > 0 && in.readBoolean("is undecodable");
-        return new Reply(id, isUndecodable ? Status.UNDECODABLE : status, window, payload);
+        return new Reply(id, status, window, in.readBytes("payload"));
     }
 
     private static CallName readName(WireReader in) {

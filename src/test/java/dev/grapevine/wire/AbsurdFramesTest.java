@@ -61,7 +61,7 @@ class AbsurdFramesTest {
                         5,
                         WireBytes.part().raw(1, 0).text("s").raw(0).number(1025),
                         "demand must be at most 1024, but was 1025"),
-                callMessage(6, WireBytes.part().raw(1, 9), "status must be at most 8, but was 9"),
+                callMessage(6, WireBytes.part().raw(1, 10), "status must be at most 9, but was 10"),
                 callMessage(7, WireBytes.part().raw(1).number(1025), "demand must be at most 1024, but was 1025"));
     }
 

@@ -315,7 +315,10 @@ final class CallExecutor {
             session.executions.remove(execution.call.id());
             session.usedAt = step.now();
             if (status != null) {
-                sessions.send(session, new Reply(execution.call.id(), status, execution.handler.window(), payload));
+                boolean isKnown =
+                        status != Status.UNDECODABLE || sessions.supports(session, Capability.UNDECODABLE_FLAG);
+                Status sent = isKnown ? status : Status.FAILED;
+                sessions.send(session, new Reply(execution.call.id(), sent, execution.handler.window(), payload));
             }
         }
     }

@@ -125,7 +125,7 @@ public sealed interface CallMessage {
         BUSY,
         /** No handler ran, because the offer was withdrawn. */
         NOT_SERVED,
-        /** No handler ran, because the codec failed on a job. Earlier releases read it as {@link #FAILED}. */
+        /** No handler ran, because the codec failed on a job. Earlier releases are sent {@link #FAILED}. */
         UNDECODABLE
     }
 

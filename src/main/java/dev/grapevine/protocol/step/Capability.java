@@ -32,7 +32,7 @@ public enum Capability {
     FAILOVER(7),
     /** Reads causal contexts whose settled part is replaced by its hash. */
     SETTLED_CONTEXTS(7),
-    /** Flags the failure of a job that it cannot decode. */
+    /** Has a status for the failure of a job that it cannot decode. */
     UNDECODABLE_FLAG(7);
 
     /** The newest protocol version of this release. */

@@ -296,6 +296,20 @@ class CallSessionTest {
     }
 
     @Test
+    void anEarlierReleaseIsToldOfAnUndecodableJobAsAFailure() {
+        node.apply(new CallCommand.Serve(1, QUEUE, 1));
+        node.takeEvents();
+        ScriptedPeer peer = new ScriptedPeer(node, 2);
+        peer.take();
+        for (Status expected : List.of(Status.UNDECODABLE, Status.FAILED)) {
+            node.peersFlagUndecodable = expected == Status.UNDECODABLE;
+            peer.send(call(expected.ordinal(), QUEUE));
+            node.finish(node.takeExecute(), Status.UNDECODABLE);
+            assertThat(peer.take()).containsExactly(new Reply(expected.ordinal(), expected, 1, Bytes.EMPTY));
+        }
+    }
+
+    @Test
     void theEndOfASessionCancelsItsRequestsAndTheSenderResumesItsRunningJob() {
         node.apply(new CallCommand.Serve(1, SERVICE, 1), new CallCommand.Serve(2, QUEUE, 1));
         node.takeEvents();
