@@ -46,11 +46,11 @@ class BlockingWorkTest {
     }
 
     /** The lock is then free sooner than a grace period would allow. */
-    private void assertHeldUntil(Semaphore end) {
+    private void assertHeldUntil(Runnable end) {
         StepVerifier.create(at(1).run("a", Duration.ofMillis(300), Mono::just))
                 .expectError(LeaseHeldException.class)
                 .verify(Await.PATIENCE);
-        end.release();
+        end.run();
         assertThat(at(1).run("a", Duration.ofSeconds(3), lease -> Mono.just("free"))
                         .block())
                 .isEqualTo("free");
@@ -139,7 +139,7 @@ class BlockingWorkTest {
                 .subscribe();
         assertThat(Await.opened(failed)).isTrue();
 
-        assertHeldUntil(end);
+        assertHeldUntil(end::release);
     }
 
     @Test
@@ -157,7 +157,30 @@ class BlockingWorkTest {
                 .expectComplete()
                 .verify(Await.PATIENCE);
 
-        assertHeldUntil(end);
+        assertHeldUntil(end::release);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void workThatBlocksOnAChainKeepsItsLockUntilTheCommitThatTheChainCancelledHasEnded(boolean usesFuture) {
+        Sinks.Empty<Void> committing = Sinks.empty();
+        Sinks.Empty<Void> committed = Sinks.empty();
+        Mono<String> transaction =
+                Mono.defer(() -> Mono.usingWhen(Mono.just("connection"), Mono::just, connection -> committed
+                        .asMono()
+                        .doOnSubscribe(commit -> committing.tryEmitEmpty())));
+        Mono<String> chain = at(0).once("read", Duration.ofHours(1))
+                .then(transaction)
+                .timeout(committing.asMono(), Mono.just("gave up"));
+
+        Mono<String> call = at(0).run(
+                        "a",
+                        Await.PATIENCE,
+                        lease -> Mono.fromCallable(
+                                () -> usesFuture ? chain.toFuture().join() : chain.block()));
+
+        StepVerifier.create(call).expectNext("gave up").expectComplete().verify(Await.PATIENCE);
+        assertHeldUntil(committed::tryEmitEmpty);
     }
 
     @Test

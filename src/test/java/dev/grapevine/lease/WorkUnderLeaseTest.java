@@ -125,7 +125,7 @@ class WorkUnderLeaseTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"zip", "flatMap", "timeout with an error", "timeout with a value"})
+    @ValueSource(strings = {"zip", "flatMap", "timeout with an error", "timeout with a value", "first of a merge"})
     void aCommitThatTheWorkCancelsKeepsTheLockUntilItEnds(String canceller) {
         Mono<Long> commit =
                 Mono.defer(() -> transaction(Flux.just(1L), ofSeconds(3)).single());
@@ -138,6 +138,8 @@ class WorkUnderLeaseTest {
                                 .last();
                     case "timeout with an error" ->
                         commit.timeout(after(ofSeconds(1)), Mono.error(new IllegalStateException()));
+                    case "first of a merge" ->
+                        Flux.merge(commit, after(ofSeconds(1))).next();
                     default -> commit.timeout(after(ofSeconds(1)), Mono.just(0L));
                 };
 

@@ -14,7 +14,7 @@ import reactor.util.context.Context;
 
 /**
  * Reports a transaction, a future or a remote call that the work's own operators cancel while they wait for it. Such a
- * call goes on without occupying a scheduler.
+ * call goes on without occupying a scheduler. The context holds the work's tracker under this class.
  */
 final class CallObserver<T> implements CoreSubscriber<T>, Subscription, Scannable {
 
@@ -27,18 +27,22 @@ final class CallObserver<T> implements CoreSubscriber<T>, Subscription, Scannabl
             "reactor.core.publisher.MonoFromPublisher");
 
     private final CoreSubscriber<? super T> actual;
+    private final Context context;
     private final SubtaskTracker tracker;
     private final boolean isSingle;
     private final AtomicLong demand = new AtomicLong();
     private Subscription upstream = Operators.emptySubscription();
     private volatile boolean isEmitting;
-    private boolean isDone;
-    private boolean isAbandoned;
 
-    private CallObserver(CoreSubscriber<? super T> actual, SubtaskTracker tracker, boolean isSingle) {
+    /** Guarded by the tracker. */
+    boolean isAbandoned;
+
+    private CallObserver(Publisher<?> call, CoreSubscriber<? super T> actual, SubtaskTracker tracker) {
+        Context downstream = actual.currentContext();
         this.actual = actual;
+        this.context = downstream.hasKey(CallObserver.class) ? downstream : downstream.put(CallObserver.class, tracker);
         this.tracker = tracker;
-        this.isSingle = isSingle;
+        this.isSingle = call instanceof Mono;
     }
 
     /** Other operators are left as they are, and so are subscriptions outside of leased work. */
@@ -46,24 +50,51 @@ final class CallObserver<T> implements CoreSubscriber<T>, Subscription, Scannabl
         Hooks.onEachOperator(
                 CallObserver.class.getName(),
                 Operators.<Object>liftPublisher(
-                        source -> CALLS.contains(source.getClass().getName()), CallObserver::observe));
+                        source -> CALLS.contains(source.getClass().getName()), CallObserver::observeCall));
+        Hooks.onLastOperator(
+                CallObserver.class.getName(),
+                Operators.<Object>liftPublisher(
+                        chain -> SubtaskTracker.ofThread() != null, CallObserver::observeChain));
     }
 
-    private static CoreSubscriber<Object> observe(Publisher<?> call, CoreSubscriber<Object> actual) {
-        SubtaskTracker tracker = actual.currentContext().getOrDefault(SubtaskTracker.class, null);
-        return tracker == null ? actual : new CallObserver<>(actual, tracker, call instanceof Mono);
+    private static CoreSubscriber<Object> observeCall(Publisher<?> call, CoreSubscriber<Object> actual) {
+        SubtaskTracker tracker = actual.currentContext().getOrDefault(CallObserver.class, null);
+        return tracker == null ? actual : new CallObserver<>(call, actual, tracker);
+    }
+
+    /** Observes a chain on which the work calls {@code block()} or {@code toFuture()}, and gives it the context that it lacks. */
+    private static CoreSubscriber<Object> observeChain(Publisher<?> chain, CoreSubscriber<Object> actual) {
+        SubtaskTracker tracker = SubtaskTracker.ofThread();
+        return tracker != null
+                        && !actual.currentContext().hasKey(CallObserver.class)
+                        && CallerInspector.isAwaited(actual)
+                ? new CallObserver<>(chain, actual, tracker)
+                : actual;
+    }
+
+    /** An operator like {@code next} cancels while this emits, because it has what it wants. That abandons nothing. */
+    boolean isAwaited() {
+        return !isEmitting && demand.get() > 0;
+    }
+
+    /** An operator like {@code merge} passes a cancellation on only after it has emitted, which may end the work. */
+    boolean isCancelledDownstream() {
+        return CallerInspector.operators(actual)
+                .takeWhile(operator -> !(operator instanceof CallObserver))
+                .anyMatch(operator -> Scannable.from(operator).scanOrDefault(Attr.CANCELLED, false));
     }
 
     @Override
     public void onSubscribe(Subscription subscription) {
         upstream = subscription;
+        tracker.callBegan(this);
         actual.onSubscribe(this);
     }
 
     @Override
     public void onNext(T value) {
         if (isSingle) {
-            end();
+            tracker.callEnded(this);
         }
         demand.decrementAndGet();
         isEmitting = true;
@@ -73,26 +104,14 @@ final class CallObserver<T> implements CoreSubscriber<T>, Subscription, Scannabl
 
     @Override
     public void onError(Throwable error) {
-        end();
+        tracker.callEnded(this);
         actual.onError(error);
     }
 
     @Override
     public void onComplete() {
-        end();
+        tracker.callEnded(this);
         actual.onComplete();
-    }
-
-    /** A commit that was in flight still signals its end. Other cancelled calls do not. */
-    private void end() {
-        boolean wasAbandoned;
-        synchronized (this) {
-            wasAbandoned = isAbandoned && !isDone;
-            isDone = true;
-        }
-        if (wasAbandoned) {
-            tracker.addAbandonedCalls(-1);
-        }
     }
 
     @Override
@@ -101,21 +120,15 @@ final class CallObserver<T> implements CoreSubscriber<T>, Subscription, Scannabl
         upstream.request(count);
     }
 
-    /** An operator like {@code next} cancels because it has what it wants, which abandons nothing. */
     @Override
     public void cancel() {
-        synchronized (this) {
-            if (!isDone && !isAbandoned && !isEmitting && demand.get() > 0) {
-                isAbandoned = true;
-                tracker.addAbandonedCalls(1);
-            }
-        }
+        tracker.callCancelled(this);
         upstream.cancel();
     }
 
     @Override
     public Context currentContext() {
-        return actual.currentContext();
+        return context;
     }
 
     @Override

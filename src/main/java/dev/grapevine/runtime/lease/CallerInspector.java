@@ -1,7 +1,9 @@
 package dev.grapevine.runtime.lease;
 
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
 import reactor.core.Scannable;
@@ -30,6 +32,11 @@ final class CallerInspector {
         return last(caller).getClass().getName().startsWith("reactor.core.publisher.Blocking");
     }
 
+    /** Returns whether the operators end in something that a thread can wait for. */
+    static boolean isAwaited(CoreSubscriber<?> caller) {
+        return endsInBlock(caller) || last(caller) instanceof Future;
+    }
+
     /** Returns whether the operators end in a {@code subscribe()} or {@code toFuture()} of their own. */
     static boolean isDetached(CoreSubscriber<?> caller) {
         CoreSubscriber<?> last = last(caller);
@@ -44,13 +51,13 @@ final class CallerInspector {
                 : null;
     }
 
+    /** Returns the subscriber and those downstream of it. */
+    static Stream<CoreSubscriber<?>> operators(CoreSubscriber<?> caller) {
+        return Stream.<CoreSubscriber<?>>iterate(caller, Objects::nonNull, CallerInspector::downstream)
+                .limit(MAX_OPERATORS);
+    }
+
     private static CoreSubscriber<?> last(CoreSubscriber<?> caller) {
-        CoreSubscriber<?> last = caller;
-        CoreSubscriber<?> next = downstream(last);
-        for (int depth = 0; next != null && depth < MAX_OPERATORS; depth++) {
-            last = next;
-            next = downstream(last);
-        }
-        return last;
+        return operators(caller).reduce(caller, (earlier, later) -> later);
     }
 }

@@ -114,7 +114,7 @@ public final class LeaseRuntime {
                                     .thenMany(leased.guard(body.apply(leased))),
                             this::end)
                     // Enclosing work follows this call through LeasedWork, which knows when it has settled.
-                    .contextWrite(context -> context.delete(SubtaskTracker.class))
+                    .contextWrite(context -> context.delete(CallObserver.class))
                     .subscribe(caller);
         });
     }

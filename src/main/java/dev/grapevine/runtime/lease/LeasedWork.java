@@ -242,7 +242,8 @@ final class LeasedWork {
             this.sink = sink;
             this.context = Context.of(sink.contextView())
                     .put(LeasedWork.class, LeasedWork.this)
-                    .put(SubtaskTracker.class, subtasks);
+                    .put(SubtaskTracker.class, subtasks)
+                    .put(CallObserver.class, subtasks);
         }
 
         @Override

@@ -1,7 +1,10 @@
 package dev.grapevine.runtime.lease;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
 import reactor.core.Scannable;
@@ -38,6 +41,7 @@ final class SubtaskTracker {
 
     private final Sinks.Empty<Void> idle = Sinks.empty();
     private final List<Subtask> running = new ArrayList<>();
+    private final Set<CallObserver<?>> calls = new HashSet<>();
     private long abandonedCalls;
     private volatile boolean isClosed;
 
@@ -99,21 +103,51 @@ final class SubtaskTracker {
         }
     }
 
-    void addAbandonedCalls(int count) {
-        update(() -> abandonedCalls += count);
+    static @Nullable SubtaskTracker ofThread() {
+        Scope scope = CURRENT.get();
+        return scope == null ? null : scope.tracker;
+    }
+
+    synchronized void callBegan(CallObserver<?> call) {
+        if (!isClosed) {
+            calls.add(call);
+        }
+    }
+
+    /** Only counts an abandoned call, since most never end and a leader's work may last for months. */
+    void callCancelled(CallObserver<?> call) {
+        update(() -> {
+            if (calls.remove(call) && call.isAwaited()) {
+                call.isAbandoned = true;
+                abandonedCalls++;
+            }
+        });
+    }
+
+    /** A commit that was in flight signals its end even after a cancellation. */
+    void callEnded(CallObserver<?> call) {
+        update(() -> {
+            calls.remove(call);
+            abandonedCalls -= call.isAbandoned ? 1 : 0;
+            call.isAbandoned = false;
+        });
     }
 
     /** Stops following new tasks, and completes when no task runs and every abandoned call has ended. */
     Mono<Void> close() {
-        update(() -> isClosed = true);
-        return idle.asMono();
+        return close(subtask -> true);
     }
 
-    /** Like {@link #close}, but waits only for the tasks that the work has cancelled. */
+    /** Like {@link #close()}, but waits only for the tasks that the work has cancelled. */
     Mono<Void> closeAfterSuccess() {
+        return close(Subtask::isAbandoned);
+    }
+
+    private Mono<Void> close(Predicate<Subtask> isAwaited) {
         update(() -> {
             isClosed = true;
-            running.removeIf(subtask -> !subtask.isAbandoned());
+            running.removeIf(isAwaited.negate());
+            calls.removeIf(call -> !(call.isAwaited() && call.isCancelledDownstream()));
         });
         return idle.asMono();
     }
@@ -122,7 +156,7 @@ final class SubtaskTracker {
         boolean isIdle;
         synchronized (this) {
             change.run();
-            isIdle = isClosed && running.isEmpty() && abandonedCalls == 0;
+            isIdle = isClosed && running.isEmpty() && calls.isEmpty() && abandonedCalls == 0;
         }
         if (isIdle) {
             idle.tryEmitEmpty();
