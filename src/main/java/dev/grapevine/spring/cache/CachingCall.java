@@ -105,6 +105,10 @@ final class CachingCall {
         return Mono.defer(() -> waiter().confirm(takeUnconfirmed())).then(Mono.empty());
     }
 
+    private <T> Mono<T> confirmThenFail(Throwable failure) {
+        return confirmation().then(Mono.error(failure));
+    }
+
     /** The context of the latest subscriber; null if the method is not reactive. */
     @Nullable ContextView context() {
         return context;
@@ -182,6 +186,7 @@ final class CachingCall {
         EvictingCall subscription = cancelled;
         if (subscription != null && caches.stream().noneMatch(OperationCache::isPending)) {
             subscription.end();
+            takeUnconfirmed().forEach(waiter()::leaveToResponses);
         }
     }
 
@@ -202,7 +207,9 @@ final class CachingCall {
             isAsynchronous = true;
             repeatAfterBlockingTransaction();
             return stage.whenComplete((value, failure) -> repeatEarlyEvictions())
-                    .thenCompose(value -> confirmation().toFuture().thenApply(none -> value));
+                    .handle((value, failure) -> confirmation().toFuture())
+                    .thenCompose(confirmed -> confirmed)
+                    .thenCompose(none -> stage);
         }
         ReactiveAdapter adapter = ReactiveAdapterRegistry.getSharedInstance().getAdapter(result.getClass());
         if (adapter == null) {
@@ -217,6 +224,7 @@ final class CachingCall {
                 return Flux.from(adapter.toPublisher(result))
                         .doOnTerminate(() -> ended(subscription))
                         .doOnCancel(() -> fluxCancelled(subscription))
+                        .onErrorResume(this::confirmThenFail)
                         .concatWith(confirmation())
                         .contextWrite(subscription::addTo);
             }));
@@ -226,6 +234,7 @@ final class CachingCall {
             return Mono.from(adapter.toPublisher(result))
                     .doOnTerminate(() -> ended(subscription))
                     .doOnCancel(() -> ended(subscription))
+                    .onErrorResume(this::confirmThenFail)
                     .switchIfEmpty(confirmation())
                     .delayUntil(value -> confirmation())
                     .contextWrite(subscription::addTo);

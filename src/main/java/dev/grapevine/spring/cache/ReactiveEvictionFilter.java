@@ -9,7 +9,7 @@ import org.springframework.web.server.WebFilter;
 import org.springframework.web.server.WebFilterChain;
 import reactor.core.publisher.Mono;
 
-/** Holds a WebFlux response for the {@link EvictionWaiter}. */
+/** Holds the start of a WebFlux response for the {@link EvictionWaiter}, and the end of a streamed one. */
 @NullMarked
 @Order(Ordered.HIGHEST_PRECEDENCE + 1)
 final class ReactiveEvictionFilter implements WebFilter {
@@ -22,7 +22,8 @@ final class ReactiveEvictionFilter implements WebFilter {
 
     @Override
     public Mono<Void> filter(ServerWebExchange exchange, WebFilterChain chain) {
-        exchange.getResponse().beforeCommit(caches.get().waiter().beginRequest());
-        return chain.filter(exchange);
+        Supplier<Mono<Void>> confirmation = caches.get().waiter().beginRequest();
+        exchange.getResponse().beforeCommit(confirmation);
+        return chain.filter(exchange).then(Mono.defer(confirmation));
     }
 }

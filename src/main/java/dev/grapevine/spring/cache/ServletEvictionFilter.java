@@ -16,7 +16,7 @@ import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import reactor.core.publisher.Mono;
 
-/** Holds a servlet response for the {@link EvictionWaiter}, before the first call that can send it. */
+/** Holds a servlet response for the {@link EvictionWaiter}, before each call that can send it and at its end. */
 @NullMarked
 @Order(Ordered.HIGHEST_PRECEDENCE + 1)
 final class ServletEvictionFilter implements Filter {
@@ -48,9 +48,7 @@ final class ServletEvictionFilter implements Filter {
         }
 
         void await() {
-            if (!isCommitted()) {
-                waiter.block(confirmation.get());
-            }
+            waiter.block(confirmation.get());
         }
 
         @Override

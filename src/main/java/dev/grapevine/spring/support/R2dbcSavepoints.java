@@ -4,6 +4,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.WeakHashMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.reactive.GenericReactiveTransaction;
@@ -57,16 +58,23 @@ final class R2dbcSavepoints {
             LoggerFactory.getLogger(R2dbcSavepoints.class)
                     .error("Spring named a savepoint '{}', which Grapevine does not expect, so {}", name, CONSEQUENCE);
         } else if (name != null) {
-            int savepoint = Integer.parseInt(name.substring(PREFIX.length()));
-            synchronized (MARKS) {
-                Marks marks = MARKS.get(CONNECTION.read(reactive.getTransaction(), Object.class));
-                Map.Entry<Integer, Integer> first =
-                        marks == null ? null : marks.sizes().ceilingEntry(savepoint);
-                if (marks != null && first != null) {
-                    marks.buffer().rollBackTo(first.getValue());
-                    marks.sizes().tailMap(savepoint).clear();
-                }
-            }
+            rollBack(
+                    CONNECTION.read(reactive.getTransaction(), Object.class),
+                    Integer.parseInt(name.substring(PREFIX.length())));
         }
+    }
+
+    private static void rollBack(@Nullable Object holder, int savepoint) {
+        Marks marks;
+        Map.Entry<Integer, Integer> first;
+        synchronized (MARKS) {
+            marks = MARKS.get(holder);
+            first = marks == null ? null : marks.sizes().ceilingEntry(savepoint);
+            if (marks == null || first == null) {
+                return;
+            }
+            marks.sizes().tailMap(savepoint).clear();
+        }
+        marks.buffer().rollBackTo(first.getValue());
     }
 }

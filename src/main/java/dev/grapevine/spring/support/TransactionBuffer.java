@@ -113,12 +113,18 @@ public final class TransactionBuffer {
         return entries.size();
     }
 
-    synchronized void rollBackTo(int savepoint) {
+    /** Evictions also run now, so that the rest of the transaction does not read what it has rolled back. */
+    void rollBackTo(int savepoint) {
+        withdraw(savepoint).forEach(eviction -> attempt(() -> eviction.action().accept(End.ROLLED_BACK)));
+    }
+
+    private synchronized List<Eviction> withdraw(int savepoint) {
         List<Entry> later = entries.subList(Math.min(savepoint, entries.size()), entries.size());
         List<Eviction> evictions = select(later, Eviction.class);
         select(later, JobBatch.Change.class).forEach(change -> jobBytes -= change.bytes());
         later.clear();
         evictions.forEach(eviction -> entries.add(new Eviction(eviction.action(), eviction.confirmation(), true)));
+        return evictions;
     }
 
     /**

@@ -193,11 +193,16 @@ public final class TransactionTracker implements BeanPostProcessor, BeanFactoryA
             tracker.ended(transaction, failure == null ? End.COMMITTED : End.UNKNOWN);
         }
 
+        /** After a cancellation, the enclosing transaction goes on while the rollback is in flight. */
         @Override
-        public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
+        public void beforeRollback(TransactionExecution transaction) {
             if (transaction.isNested()) {
                 R2dbcSavepoints.rolledBack(transaction);
             }
+        }
+
+        @Override
+        public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
             tracker.ended(transaction, failure == null ? End.ROLLED_BACK : End.UNKNOWN);
         }
     }

@@ -75,6 +75,11 @@ class EvictionWaitTest {
             return Mono.empty();
         }
 
+        @CacheEvict(cacheNames = "prices", beforeInvocation = true)
+        public Mono<Void> evictAndFail(String item) {
+            return Mono.error(new ArithmeticException());
+        }
+
         @CacheEvict("prices")
         public Flux<Integer> evictFlux(String item) {
             return Flux.just(1, 2);
@@ -107,6 +112,13 @@ class EvictionWaitTest {
                         caches.resetCaches();
                         return ServerResponse.ok().bodyValue("done");
                     })
+                    .POST("/stream", request -> ServerResponse.ok()
+                            .body(
+                                    Flux.just("a", "b")
+                                            .publishOn(Schedulers.parallel())
+                                            .hide()
+                                            .doOnComplete(caches::resetCaches),
+                                    String.class))
                     .build();
         }
     }
@@ -151,6 +163,10 @@ class EvictionWaitTest {
             case "Mono" -> prices.evictMono("tea").block();
             case "put of a Mono" -> prices.putMono("tea").block();
             case "before the invocation" -> prices.evictBefore("tea").block();
+            case "failure" ->
+                prices.evictAndFail("tea")
+                        .onErrorComplete(ArithmeticException.class)
+                        .block();
             case "Flux" -> prices.evictFlux("tea").blockLast();
             case "future" -> prices.evictFuture("tea").join();
             case "blocking transaction" ->
@@ -172,7 +188,7 @@ class EvictionWaitTest {
                         .post()
                         .uri(kind)
                         .retrieve()
-                        .toBodilessEntity()
+                        .toEntity(String.class)
                         .block();
         }
     }
@@ -204,13 +220,15 @@ class EvictionWaitTest {
                 "Mono",
                 "put of a Mono",
                 "before the invocation",
+                "failure",
                 "Flux",
                 "future",
                 "blocking transaction",
                 "reactive transaction",
                 "servlet",
                 "/void",
-                "/direct"
+                "/direct",
+                "/stream"
             })
     void aChangeEndsOnlyWhenTheOtherInstanceHasAppliedIt(String kind) throws Exception {
         Mono<Object> call = Mono.fromCallable(() -> {

@@ -371,6 +371,7 @@ class JobTransactionsTest {
 
         assertThat(calls)
                 .containsExactly(
+                        "eviction b ROLLED_BACK",
                         "eviction a COMMITTED",
                         "eviction b ROLLED_BACK",
                         "eviction c COMMITTED",
@@ -379,6 +380,33 @@ class JobTransactionsTest {
                         "job a",
                         "job c");
         assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
+    }
+
+    @Test
+    void jobsThatFollowACancelledNestedTransactionSurviveItsSlowRollback() {
+        Sinks.Empty<Void> rolledBack = Sinks.empty();
+        var slow = new R2dbcTransactionManager(Objects.requireNonNull(r2dbc.getConnectionFactory())) {
+            @Override
+            protected Mono<Void> doRollback(
+                    org.springframework.transaction.reactive.TransactionSynchronizationManager manager,
+                    GenericReactiveTransaction status) {
+                return super.doRollback(manager, status).then(rolledBack.asMono());
+            }
+        };
+        new TransactionTracker().postProcessAfterInitialization(slow, "transactions");
+        Sinks.Empty<Void> timeout = Sinks.empty();
+        Mono<?> nested = TransactionalOperator.create(slow, new DefaultTransactionDefinition(PROPAGATION_NESTED))
+                .transactional(enqueue("cancelled")
+                        .then(Mono.fromRunnable(timeout::tryEmitEmpty))
+                        .then(Mono.never()));
+        Mono<?> work = nested.then()
+                .timeout(timeout.asMono(), Mono.empty())
+                .then(enqueue("later"))
+                .doOnSuccess(id -> rolledBack.tryEmitEmpty());
+
+        TransactionalOperator.create(slow).transactional(work).block(SOON);
+
+        assertThat(calls).containsExactly("later");
     }
 
     @Test
