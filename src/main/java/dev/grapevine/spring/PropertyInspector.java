@@ -4,6 +4,8 @@ import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.PropertyText;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -12,6 +14,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,6 +29,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyS
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.boot.origin.Origin;
 import org.springframework.boot.origin.PropertySourceOrigin;
+import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.Environment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.util.unit.DataSize;
@@ -80,6 +84,9 @@ final class PropertyInspector {
                         .map(source::getConfigurationProperty)
                         .filter(Objects::nonNull)
                         .forEach(written::add);
+                if (source.getUnderlyingSource() instanceof EnumerablePropertySource<?> spellings) {
+                    inspector.checkDuplicates(spellings);
+                }
             }
         }
         List<ConfigurationPropertyName> referenced = written.stream()
@@ -104,14 +111,70 @@ final class PropertyInspector {
                 .findFirst();
         // Only the source knows its spellings: expected.members binds as a variable, but not in a file.
         boolean isBound = meant.map(source::getConfigurationProperty)
-                .filter(bound ->
-                        bound.getValue().toString().equals(written.getValue().toString()))
+                .filter(bound -> bound.getName().equals(name)
+                        || bound.getValue().toString().equals(written.getValue().toString()))
                 .isPresent();
-        if (!isBound && (meant.isPresent() || OURS.matcher(name.toString()).matches())) {
+        if (!isBound
+                && meant.isPresent()
+                && written.getOrigin() instanceof PropertySourceOrigin place
+                && place.getPropertyName().equals(asIn(place, meant.get()))) {
+            warnings.add("Ignoring " + place + ", because another spelling of it is set too. Remove one.");
+        } else if (!isBound
+                && (meant.isPresent() || OURS.matcher(name.toString()).matches())) {
             warnings.add("Ignoring unknown property '" + name + "': " + written.getOrigin()
-                    + meant.map(right -> ". Write '" + asIn(written.getOrigin(), right) + "'.")
+                    + meant.or(() -> nearest(name))
+                            .map(right -> ". Write '" + asIn(written.getOrigin(), right) + "'.")
                             .orElse(""));
         }
+    }
+
+    /** Warns if a source sets one property to different values in two spellings that both bind. */
+    private void checkDuplicates(EnumerablePropertySource<?> source) {
+        Map<ConfigurationPropertyName, String> spellings = new HashMap<>();
+        for (String spelling : source.getPropertyNames()) {
+            String other = OURS.matcher(spelling).matches()
+                    ? spellings.putIfAbsent(ConfigurationPropertyName.adapt(spelling, '.'), spelling)
+                    : null;
+            if (other != null
+                    && !String.valueOf(source.getProperty(other))
+                            .equals(String.valueOf(source.getProperty(spelling)))) {
+                warnings.add("'" + other + "' and '" + spelling + "' in " + source.getName()
+                        + " are the same property, so one of their values is ignored. Remove one.");
+            }
+        }
+    }
+
+    /** Returns the known property that differs by a typing error, or else the only one that differs by a group. */
+    private Optional<ConfigurationPropertyName> nearest(ConfigurationPropertyName name) {
+        String written = letters(name.toString());
+        int maxEdits = written.length() < "grapevine".length() + 6 ? 1 : 2;
+        List<String> regrouped = types.keySet().stream()
+                .filter(known -> letters(known).equals(withoutGroup(name.toString()))
+                        || withoutGroup(known).equals(written))
+                .toList();
+        return types.keySet().stream()
+                .filter(known -> editDistance(written, letters(known)) <= maxEdits)
+                .min(Comparator.comparingInt(known -> editDistance(written, letters(known))))
+                .or(() -> regrouped.size() == 1 ? Optional.of(regrouped.get(0)) : Optional.empty())
+                .map(ConfigurationPropertyName::of);
+    }
+
+    private static String withoutGroup(String name) {
+        return letters(name.replaceFirst("(?<=grapevine\\.)[^.]+\\.", ""));
+    }
+
+    /** Returns the Levenshtein distance. */
+    private static int editDistance(String one, String other) {
+        int[] row = IntStream.rangeClosed(0, other.length()).toArray();
+        for (int i = 0; i < one.length(); i++) {
+            int diagonal = row[0]++;
+            for (int j = 0; j < other.length(); j++) {
+                int substitution = diagonal + (one.charAt(i) == other.charAt(j) ? 0 : 1);
+                diagonal = row[j + 1];
+                row[j + 1] = Math.min(substitution, Math.min(row[j], diagonal) + 1);
+            }
+        }
+        return row[other.length()];
     }
 
     /** Returns the known property, or its list element or map entry, if the name has the same letters. */
@@ -147,7 +210,10 @@ final class PropertyInspector {
     }
 
     private void checkValue(String name, String type) {
-        if (type.equals(Duration.class.getName())) {
+        checkResolved(name, text(name));
+        if (type.startsWith(List.class.getName())) {
+            bind(name, Bindable.listOf(String.class)).orElse(List.of()).forEach(value -> checkResolved(name, value));
+        } else if (type.equals(Duration.class.getName())) {
             PropertyText.missingUnit(name, text(name)).ifPresent(warnings::add);
         } else if (type.equals(DataSize.class.getName())) {
             checkSize(name, text(name));
@@ -155,12 +221,21 @@ final class PropertyInspector {
             bind(name, Bindable.mapOf(String.class, String.class))
                     .orElse(Map.of())
                     .forEach((key, value) -> {
+                        checkResolved(name + "." + key, value);
                         if (value.matches("([\"'])[^\"']*\\1")) {
                             warnings.add("The quotes are part of the value of " + name + "." + key
                                     + ". Write it without them.");
                         }
                     });
         }
+    }
+
+    private void checkResolved(String name, String value) {
+        PLACEHOLDER
+                .matcher(value)
+                .results()
+                .forEach(found -> warnings.add(name + " contains the unresolved placeholder " + found.group()
+                        + "}. Define that property or environment variable."));
     }
 
     private void checkSize(String name, String text) {

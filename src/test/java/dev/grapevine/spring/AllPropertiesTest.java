@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.BindHandler;
@@ -104,6 +105,57 @@ class AllPropertiesTest {
                 .singleElement()
                 .asString()
                 .startsWith("Ignoring unknown property 'grapevine.expected.members'");
+    }
+
+    @Test
+    void twoSpellingsThatBindAreReportedAsOneProperty() {
+        assertThat(warnings(file(Map.of("grapevine.evictionWait", "1s", "grapevine.eviction-wait", "0"))))
+                .singleElement()
+                .asString()
+                .contains("'grapevine.evictionWait'", "'grapevine.eviction-wait'", "are the same property");
+        assertThat(warnings(file(Map.of("grapevine.evictionWait", "0", "grapevine.eviction-wait", "0"))))
+                .isEmpty();
+        assertThat(warnings(variables(Map.of("GRAPEVINE_EVICTIONWAIT", "1s", "GRAPEVINE_EVICTION_WAIT", "0"))))
+                .singleElement()
+                .asString()
+                .contains("GRAPEVINE_EVICTION_WAIT", "another spelling of it is set too");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "expected-member, expected-members",
+        "lease.rule, leases.rule",
+        "worker.enabled, workers.enabled",
+        "drain-timuot, drain-timeout",
+        "caches.eviction-wait, eviction-wait",
+        "probe-interval, membership.probe-interval"
+    })
+    void aNearMissIsReportedWithTheRightSpelling(String written, String right) {
+        assertBindsOrWarns(
+                file(Map.of("grapevine." + written, "1")), "grapevine." + right, written, "grapevine." + right);
+        String variable = variable("grapevine." + written);
+        assertBindsOrWarns(
+                variables(Map.of(variable, "1")), "grapevine." + right, variable, variable("grapevine." + right));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"grapevine.colour", "grapevine.node"})
+    void aNameThatResemblesNoPropertyGetsNoSuggestion(String name) {
+        assertThat(warnings(file(Map.of(name, "1")))).singleElement().asString().doesNotContain("Write");
+    }
+
+    @Test
+    void everyUnresolvedPlaceholderIsReported() {
+        for (JsonNode property : PROPERTIES) {
+            for (String key : keys(property)) {
+                assertThat(warnings(file(Map.of(key, "a-${POD}"))))
+                        .containsExactly(key.replace("[0]", "")
+                                + " contains the unresolved placeholder ${POD}."
+                                + " Define that property or environment variable.");
+            }
+        }
+        assertThat(warnings(file(Map.of("grapevine.name", "${POD}", "POD", "a", "grapevine.zone", "${ZONE:b}"))))
+                .isEmpty();
     }
 
     @Test
