@@ -3,24 +3,31 @@ package dev.grapevine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 
-/** An update function that blocks affects only the updates of its own key. */
+/** An update function that blocks affects only the updates of its own key, and its nested calls always end. */
 @NullMarked
 @Tag("real-time")
 class UpdateIsolationTest extends LoopbackNodes {
 
-    private final ReplicatedMap<String, String> map = started(1).get(0).map("m", Codecs.utf8());
+    private final Grapevine node = started(1).get(0);
+    private final ReplicatedMap<String, String> map = node.map("m", Codecs.utf8());
+    private final ReplicatedMap<String, String> other = node.map("other", Codecs.utf8());
+    private final CountDownLatch bothEntered = new CountDownLatch(2);
 
     @Test
     void aSlowUpdateDelaysNeitherOtherKeysNorOtherThreadsPuts() {
@@ -41,38 +48,107 @@ class UpdateIsolationTest extends LoopbackNodes {
     }
 
     @Test
-    void functionsThatUpdateEachOthersKeysDoNotDeadlock() {
-        CountDownLatch bothEntered = new CountDownLatch(2);
+    void everyWriteOfItsOwnKeyFailsInsideAFunction() {
+        List<Mono<?>> writes = List.of(
+                map.put("a", "inner"),
+                map.put("a", "inner", Replicas.all(), PATIENCE),
+                map.putIfAbsent("a", "inner"),
+                map.withStrictReads().remove("a"),
+                map.putAll(Map.of("a", "inner")),
+                map.putAll(Flux.just(Map.entry("a", "inner"))),
+                map.removeAll(List.of("a")),
+                other.update("b", value -> map.put("a", "inner").thenReturn("b").block(PATIENCE)));
 
-        Mono.when(updateWithNested("a", "b", bothEntered), updateWithNested("b", "a", bothEntered))
-                .block(PATIENCE);
-
-        assertThat(map.snapshot()).containsOnlyKeys("a", "b").allSatisfy((key, value) -> assertThat(value)
-                .contains("outer", "nested"));
+        for (Mono<?> write : writes) {
+            StepVerifier.create(
+                            map.update("a", value -> write.thenReturn("outer").block(PATIENCE)))
+                    .expectErrorMessage("Cannot write a key of map 'm' from the function that is updating it."
+                            + " Return the new value instead")
+                    .verify(PATIENCE);
+        }
+        assertThat(map.size()).isZero();
     }
 
     @Test
-    void aNestedUpdateOfAnEnclosingKeyFailsImmediately() {
-        Mono<String> inner = map.update("a", value -> "inner");
-        Mono<String> middle = map.update("b", value -> inner.block(PATIENCE));
-
-        StepVerifier.create(map.update("a", value -> middle.block(PATIENCE)))
-                .expectErrorMessage("Cannot update a key of map 'm' from the function that is updating it."
-                        + " Return the new value instead")
-                .verify(PATIENCE);
+    void waitingForAnUpdateOfTheSameMapFailsImmediately() {
+        for (String key : List.of("a", "b")) {
+            Mono<String> inner = map.update(key, value -> "inner");
+            Mono<String> middle = other.update("c", value -> inner.block(PATIENCE));
+            for (Mono<String> nested : List.of(inner, middle)) {
+                StepVerifier.create(map.update("a", value -> nested.block(PATIENCE)))
+                        .expectErrorMessage("Cannot wait for an update of map 'm' inside an update that it may have"
+                                + " to wait for. Chain the updates with then or flatMap instead")
+                        .verify(PATIENCE);
+            }
+        }
         assertThat(map.size()).isZero();
-        assertThat(inner.block(PATIENCE)).isEqualTo("inner");
     }
 
-    private Mono<String> updateWithNested(String key, String other, CountDownLatch bothEntered) {
-        AtomicBoolean isFirstRun = new AtomicBoolean(true);
-        return map.update(key, value -> {
-            if (isFirstRun.getAndSet(false)) {
-                bothEntered.countDown();
-                assertThat(Await.opened(bothEntered)).isTrue();
-                map.update(other, nested -> nested + " nested").block(PATIENCE);
-            }
-            return value + " outer";
+    @Test
+    void ofTwoFunctionsThatWaitForEachOthersMapsOneFailsWithoutEffect() {
+        Mono<String> first =
+                crossing(map, "a", () -> other.update("a", this::add).block(PATIENCE));
+        Mono<String> second =
+                crossing(other, "a", () -> map.update("a", this::add).block(PATIENCE));
+
+        assertThat(Flux.merge(first.onErrorComplete(), second.onErrorComplete())
+                        .collectList()
+                        .block(PATIENCE))
+                .containsExactly("+");
+        assertThat(map.get("a")).isEqualTo(other.get("a")).isEqualTo("+");
+        assertThat(first.then(second).block(PATIENCE)).isEqualTo("+++");
+    }
+
+    @Test
+    void detachedUpdatesOfEachOthersKeysApplyOnce() {
+        Mono.when(
+                        crossing(map, "a", () -> map.update("b", this::add).subscribe()),
+                        crossing(map, "b", () -> map.update("a", this::add).subscribe()))
+                .block(PATIENCE);
+
+        assertThat(map.update("a", value -> value).block(PATIENCE)).isEqualTo("++");
+        assertThat(map.update("b", value -> value).block(PATIENCE)).isEqualTo("++");
+    }
+
+    @Test
+    void aDetachedUpdateOfItsOwnKeyFollowsTheEnclosingOne() {
+        map.update("a", value -> {
+                    map.update("a", this::add).subscribe();
+                    return "outer";
+                })
+                .block(PATIENCE);
+
+        assertThat(map.update("a", value -> value).block(PATIENCE)).isEqualTo("outer+");
+    }
+
+    @Test
+    void functionsThatPutEachOthersKeysRunAtMostTwice() {
+        CountDownLatch bothWritten = new CountDownLatch(2);
+        AtomicInteger runs = new AtomicInteger();
+
+        Flux.just("a", "b")
+                .flatMap(key -> crossing(map, key, () -> {
+                    runs.incrementAndGet();
+                    map.put(key.equals("a") ? "b" : "a", "").block(PATIENCE);
+                    bothWritten.countDown();
+                    assertThat(Await.opened(bothWritten)).isTrue();
+                }))
+                .blockLast(PATIENCE);
+
+        assertThat(runs).hasValue(4);
+    }
+
+    private String add(@Nullable String value) {
+        return value == null ? "+" : value + "+";
+    }
+
+    /** Returns an update whose function makes a nested call once two such functions have started. */
+    private Mono<String> crossing(ReplicatedMap<String, String> target, String key, Runnable nested) {
+        return target.update(key, value -> {
+            bothEntered.countDown();
+            assertThat(Await.opened(bothEntered)).isTrue();
+            nested.run();
+            return add(value);
         });
     }
 }

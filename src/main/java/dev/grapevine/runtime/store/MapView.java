@@ -253,16 +253,21 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     @Override
     public Mono<Void> putAll(Flux<? extends Map.Entry<? extends K, ? extends V>> entries) {
         // The source may block, so it is subscribed to after its turn.
-        return visible(Mono.defer(() -> afterSync(null, 0, false, Mono::empty)).then(writeAll(entries)));
+        return visible(Mono.defer(
+                () -> afterSync(null, 0, false, Mono::empty).then(writeAll(entries, sequencer.writeCheck(name())))));
     }
 
     @Override
     public Mono<Void> putAll(Map<? extends K, ? extends V> entries) {
-        return bulk(entries.keySet(), false, writeAll(Flux.fromIterable(entries.entrySet())));
+        return bulk(entries.keySet(), false, writeAll(Flux.fromIterable(entries.entrySet()), key -> {}));
     }
 
-    private Mono<Void> writeAll(Flux<? extends Map.Entry<? extends K, ? extends V>> entries) {
-        return store.ingress().writeAll(entries.map(entry -> pending(prepare(entry.getKey(), entry.getValue()))));
+    private Mono<Void> writeAll(Flux<? extends Map.Entry<? extends K, ? extends V>> entries, Consumer<Bytes> check) {
+        return store.ingress().writeAll(entries.map(entry -> {
+            Input.Write write = prepare(entry.getKey(), entry.getValue());
+            check.accept(write.key());
+            return pending(write);
+        }));
     }
 
     @Override
@@ -283,6 +288,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             } catch (RuntimeException invalid) {
                 // The call fails when it reaches this key, after writing the earlier ones.
             }
+            encoded.forEach(sequencer.writeCheck(name()));
             if (encoded.stream().anyMatch(sequencer::isPending)) {
                 joinEarly();
             }
@@ -292,6 +298,9 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     /** Starts a write after the caller's earlier ones. Before the bind it cannot wait: its caller may start the node. */
     private Mono<Void> inTurn(@Nullable Bytes key, int length, boolean needsState, Supplier<Mono<Void>> write) {
+        if (key != null) {
+            sequencer.writeCheck(name()).accept(key);
+        }
         if (key == null || !sequencer.isPending(key) || !store.ingress().isBound()) {
             return afterSync(key, length, needsState, write);
         }
@@ -495,31 +504,32 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             joinEarly(); // also ahead of the queue, where an update from before the bind waits for the join
             // The disk is awaited outside the queue, so that concurrent updates share a sync.
             return sequencer
-                    .update(name(), encoded, change, function -> store.ingress()
-                            .bound()
-                            .then(ready)
-                            .then(attempts(key, encoded, function)))
+                    .update(
+                            name(),
+                            encoded,
+                            scope -> store.ingress().bound().then(ready).then(attempts(key, encoded, scope, change)))
                     .singleOptional()
                     .flatMap(result -> store.ingress().synced(store.name()).then(Mono.justOrEmpty(result)));
         }));
     }
 
-    private Mono<V> attempts(K key, Bytes encoded, Function<@Nullable V, @Nullable V> change) {
+    private Mono<V> attempts(K key, Bytes encoded, UpdateScope scope, Function<@Nullable V, @Nullable V> change) {
         AtomicBoolean isRetry = new AtomicBoolean();
-        return Mono.defer(() -> {
-                    Siblings siblings = entries().get(encoded);
-                    boolean isFirst = !isRetry.getAndSet(true);
-                    try {
-                        return attempt(key, encoded, siblings, change);
-                    } catch (RuntimeException failure) {
-                        // The first read can precede the caller's earlier writes, so it must be validated too.
-                        Mono<Void> validated = Mono.defer(() ->
-                                isFirst ? compareAndSet(encoded, siblings, 0, entries -> List.of()) : Mono.empty());
-                        return validated
-                                .onErrorComplete(error -> !(error instanceof KeyChangedException))
-                                .then(Mono.error(failure));
-                    }
-                })
+        Mono<V> attempt = Mono.defer(() -> {
+            Siblings siblings = entries().get(encoded);
+            boolean isFirst = !isRetry.getAndSet(true);
+            try {
+                return attempt(key, encoded, siblings, current -> scope.apply(change, current));
+            } catch (RuntimeException failure) {
+                // The first read can precede the caller's earlier writes, so it must be validated too.
+                Mono<Void> validated = Mono.defer(
+                        () -> isFirst ? compareAndSet(encoded, siblings, 0, entries -> List.of()) : Mono.empty());
+                return validated
+                        .onErrorComplete(error -> !(error instanceof KeyChangedException))
+                        .then(Mono.error(failure));
+            }
+        });
+        return Mono.defer(() -> sequencer.attempt(scope, store.ingress()::bound, attempt))
                 .retryWhen(Retry.indefinitely().filter(KeyChangedException.class::isInstance));
     }
 
@@ -573,8 +583,8 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             }
             return decision.apply(entries);
         });
-        return store.ingress()
-                .updateUnsynced(store.name(), length, conditional)
+        return sequencer
+                .track(length, store.ingress().updateUnsynced(store.name(), length, conditional))
                 .then(Mono.fromRunnable(conditional::throwIfFailed));
     }
 

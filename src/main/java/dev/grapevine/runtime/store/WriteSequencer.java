@@ -5,14 +5,14 @@ import dev.grapevine.runtime.support.InFlightCalls;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Mono;
@@ -25,8 +25,8 @@ import reactor.util.context.Context;
  * writes reach the event loop later, so the caller's next writes of their keys wait for them. Updates of a key also wait
  * for each other, which only reduces contention: their compare-and-set makes them atomic. Thread-safe.
  *
- * <p>A caller is a thread, or one run of an update function. The calls of such a run wait for no other caller, so nested
- * updates cannot deadlock. A call is answered after its successors have started, because its continuation may block.
+ * <p>A caller is a thread, or the function of one update. A call is answered after its successors have started, because
+ * its continuation may block.
  *
  * <p>The methods must be called when their result is subscribed to.
  */
@@ -34,9 +34,7 @@ final class WriteSequencer {
 
     private static final int MAX_TURNS = 1 << 20;
     private static final long MAX_BYTES = 64 << 20;
-
-    /** The run of an update function on this thread. It is shared by all stores, since a cycle can span several. */
-    private static final ThreadLocal<FunctionRun> RUN = new ThreadLocal<>();
+    private static final long MAX_RESULT_BYTES = 16 << 20;
 
     /** Identifies a FIFO queue. The owner is a caller, or this sequencer for the updates of all callers. */
     private record Lane(Object owner, Bytes key) {}
@@ -45,6 +43,11 @@ final class WriteSequencer {
     private final Map<Lane, Link> tails = new ConcurrentHashMap<>();
 
     private final InFlightCalls turns = new InFlightCalls("ordered writes of one map", MAX_TURNS, MAX_BYTES);
+
+    /** The lane of the attempts that run one at a time, whatever their key. */
+    private final Lane serial = new Lane(new Object(), Bytes.EMPTY);
+
+    private final AtomicLong resultBytes = new AtomicLong();
 
     /** Returns whether a write of the key would have to wait for the caller's earlier writes. */
     boolean isPending(Bytes key) {
@@ -62,31 +65,42 @@ final class WriteSequencer {
         return enqueue(keys.stream().map(key -> new Lane(caller, key)).toList(), 0, true, call);
     }
 
-    /**
-     * Runs an update like a bulk write, and after the other updates of its key.
-     *
-     * @param call creates the update, which must apply the given function instead of {@code change}
-     */
-    <V> Mono<V> update(
-            String store,
-            Bytes key,
-            Function<@Nullable V, @Nullable V> change,
-            Function<UnaryOperator<@Nullable V>, Mono<V>> call) {
-        FunctionRun outer = RUN.get();
+    /** Runs an update like a bulk write, and after the other updates of its key. */
+    <V> Mono<V> update(String store, Bytes key, Function<UpdateScope, Mono<V>> call) {
+        UpdateScope scope = new UpdateScope(this, key);
         Lane shared = new Lane(this, key);
-        Set<Lane> updated = new HashSet<>(outer == null ? Set.of() : outer.updated);
-        if (!updated.add(shared)) {
-            return Mono.error(new IllegalStateException("Cannot update a key of map '" + store
-                    + "' from the function that is updating it. Return the new value instead"));
-        }
-        Lane own = new Lane(caller(), key);
-        Mono<V> update = call.apply(current -> new FunctionRun(updated).apply(change, current));
-        return enqueue(outer == null ? List.of(own, shared) : List.of(own), 0, true, update);
+        // A function's next write must not wait for this update, which may be waiting for that function.
+        List<Lane> lanes = UpdateScope.current() == null ? List.of(new Lane(caller(), key), shared) : List.of(shared);
+        return scope.guard(store, enqueue(lanes, key.length(), true, call.apply(scope)));
+    }
+
+    /**
+     * Runs one attempt of an update. Attempts take turns while too many results are in flight, which bounds their
+     * memory. So do the retries of functions that write, which could otherwise invalidate each other for ever.
+     *
+     * @param resume completes on a thread that may run the function
+     */
+    <V> Mono<V> attempt(UpdateScope scope, Supplier<Mono<Void>> resume, Mono<V> attempt) {
+        return scope.hasWritten() || resultBytes.get() > MAX_RESULT_BYTES
+                ? enqueue(List.of(serial), 0, true, resume.get().then(attempt))
+                : attempt;
+    }
+
+    /** Counts the result of an update function while it is being written. */
+    Mono<Void> track(int length, Mono<Void> write) {
+        return Mono.using(
+                () -> resultBytes.addAndGet(length), total -> write, total -> resultBytes.addAndGet(-length), true);
+    }
+
+    /** Returns the check for the keys that the caller writes, see {@link UpdateScope#checkWrite}. */
+    Consumer<Bytes> writeCheck(String store) {
+        UpdateScope scope = UpdateScope.current();
+        return scope == null ? key -> {} : key -> scope.checkWrite(store, this, key);
     }
 
     private static Object caller() {
-        FunctionRun run = RUN.get();
-        return run == null ? Thread.currentThread() : run;
+        UpdateScope scope = UpdateScope.current();
+        return scope == null ? Thread.currentThread() : scope;
     }
 
     private <T> Mono<T> enqueue(List<Lane> lanes, int length, boolean isHeld, Mono<T> call) {
@@ -137,26 +151,6 @@ final class WriteSequencer {
             }
         }
         turn.links.clear();
-    }
-
-    /** One run of an update function. */
-    private static final class FunctionRun {
-        /** The keys that this function and the enclosing ones update. */
-        private final Set<Lane> updated;
-
-        FunctionRun(Set<Lane> updated) {
-            this.updated = updated;
-        }
-
-        <V> @Nullable V apply(Function<@Nullable V, @Nullable V> change, @Nullable V current) {
-            FunctionRun before = RUN.get();
-            RUN.set(this);
-            try {
-                return change.apply(current);
-            } finally {
-                RUN.set(before);
-            }
-        }
     }
 
     /** A turn's place in one lane. Lanes are doubly linked, so that a cancelled call leaves in constant time. */

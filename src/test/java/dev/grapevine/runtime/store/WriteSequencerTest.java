@@ -161,7 +161,8 @@ class WriteSequencerTest {
     @Test
     void waitingWritesAreLimitedUntilOneIsCancelled() {
         enqueue(gate.asMono()).subscribe();
-        Disposable large = sequencer.write(A, 64 << 20, Mono.empty()).subscribe();
+        Disposable large =
+                sequencer.write(A, (64 << 20) - A.length(), Mono.empty()).subscribe();
 
         StepVerifier.create(sequencer.write(A, 1, Mono.empty()))
                 .expectErrorMessage("In-flight limit of 67108864 bytes of ordered writes of one map exceeded;"
@@ -174,8 +175,36 @@ class WriteSequencerTest {
                 .verify(PATIENCE);
     }
 
+    @Test
+    void theKeysOfWaitingUpdatesCountAgainstTheLimit() {
+        sequencer.update("m", A, scope -> Mono.never()).subscribe();
+        sequencer.write(A, (64 << 20) - A.length(), Mono.empty()).subscribe();
+
+        StepVerifier.create(enqueue(Mono.empty()))
+                .expectErrorMatches(error -> String.valueOf(error.getMessage()).startsWith("In-flight limit"))
+                .verify(PATIENCE);
+    }
+
+    @Test
+    void attemptsTakeTurnsWhileTooManyResultsAreInFlight() {
+        UpdateScope scope = new UpdateScope(sequencer, A);
+        PublisherProbe<Void> held = PublisherProbe.empty();
+        PublisherProbe<Void> later = PublisherProbe.empty();
+        Disposable results = sequencer.track(17 << 20, Mono.never()).subscribe();
+        sequencer.attempt(scope, Mono::empty, gate.asMono()).subscribe();
+        sequencer.attempt(scope, Mono::empty, held.mono()).subscribe();
+
+        results.dispose();
+        sequencer.attempt(scope, Mono::empty, later.mono()).subscribe();
+        later.assertWasSubscribed();
+        held.assertWasNotSubscribed();
+
+        gate.tryEmitEmpty();
+        held.assertWasSubscribed();
+    }
+
     private <T> Mono<T> enqueue(Mono<T> call) {
-        return Mono.defer(() -> sequencer.<T>update("m", A, value -> value, function -> call));
+        return Mono.defer(() -> sequencer.<T>update("m", A, scope -> call));
     }
 
     private void assertAllEndInOrder(IntFunction<Mono<Integer>> call) {
