@@ -16,7 +16,7 @@ import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import reactor.core.publisher.Mono;
 
-/** Holds a servlet response for the {@link EvictionWaiter}, before each call that can send it and at its end. */
+/** Holds a servlet response for the {@link EvictionWaiter}, before it is committed and at its end. */
 @NullMarked
 @Order(Ordered.HIGHEST_PRECEDENCE + 1)
 final class ServletEvictionFilter implements Filter {
@@ -51,27 +51,34 @@ final class ServletEvictionFilter implements Filter {
             waiter.block(confirmation.get());
         }
 
+        /** A stream does not wait again for each of its events. */
+        private void awaitBeforeCommit() {
+            if (!isCommitted()) {
+                await();
+            }
+        }
+
         @Override
         public ServletOutputStream getOutputStream() throws IOException {
-            await();
+            awaitBeforeCommit();
             return super.getOutputStream();
         }
 
         @Override
         public PrintWriter getWriter() throws IOException {
-            await();
+            awaitBeforeCommit();
             return super.getWriter();
         }
 
         @Override
         public void flushBuffer() throws IOException {
-            await();
+            awaitBeforeCommit();
             super.flushBuffer();
         }
 
         @Override
         public void sendRedirect(String location) throws IOException {
-            await();
+            awaitBeforeCommit();
             super.sendRedirect(location);
         }
     }
