@@ -54,6 +54,60 @@ class CrashingJobTest {
         });
     }
 
+    /** A grace period of 10 s is the kill after a failed liveness probe, and one of 30 s lets the shutdown end. */
+    @ParameterizedTest
+    @CsvSource({"2, 30, 60, false", "2, 10, 15, false", "3, 30, 15, false", "3, 10, 60, false", "2, 30, 60, true"})
+    void theDataSurvivesAJobThatShutsItsWorkersDown(int members, int grace, int restartSeconds, boolean isSent) {
+        JobCluster jobs = new JobCluster(members);
+        SimulatedCluster cluster = jobs.cluster;
+        List<Integer> ended = new ArrayList<>();
+        jobs.await(cluster.node(0).map("carts", Codecs.utf8()).put("ada", "apples"));
+        cluster.onStart((member, node) -> node.queue("mails", Codecs.utf8())
+                .work(job -> {
+                    ended.add(member);
+                    jobs.sleep(SECOND).then(node.stop()).subscribe();
+                    jobs.sleep(SECOND.multipliedBy(grace)).subscribe(due -> cluster.crash(member));
+                    jobs.sleep(SECOND.multipliedBy(grace + restartSeconds)).subscribe(due -> cluster.replace(member));
+                    return Mono.never();
+                })
+                .delaySubscription(jobs.sleep(SECOND.multipliedBy(member == 0 ? 2 : 0)))
+                .subscribe());
+        cluster.advance(SECOND);
+
+        (isSent ? jobs.queue(0).send("huge") : jobs.queue(1).enqueue("huge"))
+                .onErrorComplete()
+                .subscribe();
+        for (int before = -1; ended.size() > before && ended.size() < 30; ) {
+            before = ended.size();
+            cluster.advance(Duration.ofSeconds(150));
+        }
+
+        assertThat(ended).hasSizeBetween(isSent ? 2 : 7, isSent ? 5 : 7 * members);
+        assertThat(IntStream.range(0, members)).allSatisfy(member -> {
+            assertThat(cluster.node(member).map("carts", Codecs.utf8()).get("ada"))
+                    .isEqualTo("apples");
+            assertThat(jobs.queue(member).stats().dead()).isEqualTo(isSent ? 0 : 1);
+        });
+    }
+
+    @Test
+    void theDeploysOfASingleMemberDoNotDelayALongJob() {
+        JobCluster jobs = new JobCluster(1);
+        jobs.work(job -> Mono.never(), 0);
+        jobs.await(jobs.queue(0).enqueue("export"));
+
+        for (int next = 1; next <= 8; next++) {
+            jobs.cluster.advance(Duration.ofSeconds(60));
+            jobs.cluster.grow(next + 1);
+            jobs.await(jobs.cluster.node(next).ready());
+            jobs.work(job -> Mono.never(), next);
+            jobs.stop(next - 1);
+            jobs.cluster.advance(Duration.ofSeconds(5));
+
+            assertThat(jobs.runs).hasSize(next + 1);
+        }
+    }
+
     @Test
     void theLastMemberRunsOtherJobsImmediatelyAndTheSuspectsAfterFiveMinutes() {
         JobCluster jobs = new JobCluster(2);

@@ -21,6 +21,7 @@ final class CallStep {
     private final Effects out;
     private List<CallEvent> events = new ArrayList<>();
     private long now;
+    private long wallMillis;
     private long pauseNanos;
     private long resumedAt;
 
@@ -32,6 +33,7 @@ final class CallStep {
     boolean begin(Time time, boolean hasSessions) {
         long gap = time.nanos() - now;
         now = time.nanos();
+        wallMillis = time.wallMillis();
         boolean wasPaused = hasSessions && gap > PAUSE_NANOS;
         if (wasPaused) {
             pauseNanos = gap;
@@ -49,6 +51,10 @@ final class CallStep {
 
     long now() {
         return now;
+    }
+
+    long wallMillis() {
+        return wallMillis;
     }
 
     boolean hasPassed(long deadline) {

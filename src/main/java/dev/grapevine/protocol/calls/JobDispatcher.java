@@ -43,6 +43,7 @@ final class JobDispatcher {
 
     private final SessionTable sessions;
     private final Directory directory;
+    private final ClusterView cluster;
     private final LastCopyGuard lastCopy;
     private final CallStep step;
     private final RandomGenerator random;
@@ -60,9 +61,15 @@ final class JobDispatcher {
     private long arrivals;
 
     JobDispatcher(
-            SessionTable sessions, Directory directory, LastCopyGuard lastCopy, CallStep step, RandomGenerator random) {
+            SessionTable sessions,
+            Directory directory,
+            ClusterView cluster,
+            LastCopyGuard lastCopy,
+            CallStep step,
+            RandomGenerator random) {
         this.sessions = sessions;
         this.directory = directory;
+        this.cluster = cluster;
         this.lastCopy = lastCopy;
         this.step = step;
         this.random = random;
@@ -270,6 +277,11 @@ final class JobDispatcher {
     private void countAttempt(OpenJob job, Responder worker, Cause cause, Bytes detail) {
         JobPolicy policy = job.submit.policy();
         job.history = policy.after(job.history, job.history.attempts() + 1, cause, worker.origin());
+        if (JobPolicy.isDeparture(cause)) {
+            job.history = job.history.with(job.history
+                    .departures()
+                    .after(worker.origin(), cluster.present().keySet(), step.wallMillis()));
+        }
         long delay = policy.isStored() ? JobPolicy.NEVER : policy.delay(job.history, cause, random);
         if (job.isCancelled) {
             giveUp(job, Cause.CANCELLED);
@@ -290,7 +302,7 @@ final class JobDispatcher {
         }
     }
 
-    /** A worker that dies after it has announced its leave was killed by its platform, not by its jobs. */
+    /** A worker that dies after it has announced its leave has departed, not crashed. */
     void sessionEnded(Session session, boolean hasLeft) {
         if (session.openCalls > 0) {
             for (OpenJob job : List.copyOf(open.values())) {

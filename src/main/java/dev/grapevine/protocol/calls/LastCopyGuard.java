@@ -39,6 +39,9 @@ final class LastCopyGuard {
 
     /** A member that is leaving protects nothing, because its jobs would otherwise end with it. */
     boolean protects(Responder worker) {
+        if (copies.removeIf(cluster::hasLeft)) { // its jobs return before its link ends
+            memberLost();
+        }
         return lostAt != null
                 && !step.hasPassed(lostAt + WAIT_NANOS)
                 && copies.stream().allMatch(worker.origin()::equals)

@@ -69,7 +69,7 @@ final class OpenJob {
 
     /** Returns a value that is equal for the jobs that suit the same workers. */
     Object route() {
-        return List.of(new TreeSet<>(history.failedWorkers()), undecodableOn, history.crashes() > 0, isSuspect());
+        return List.of(new TreeSet<>(history.failedWorkers()), undecodableOn, history.hasLostWorker(), isSuspect());
     }
 
     boolean hasAttemptsToSpare() {

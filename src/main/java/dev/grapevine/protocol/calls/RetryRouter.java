@@ -66,7 +66,7 @@ final class RetryRouter {
     private int penalty(OpenJob job, Responder worker) {
         return penalty(job, worker.origin())
                 + (worker.health.isThrottled() ? THROTTLED : 0)
-                + (job.history.crashes() > 0 && lastCopy.protects(worker) ? HOLDS_LAST_COPY : 0);
+                + (job.history.hasLostWorker() && lastCopy.protects(worker) ? HOLDS_LAST_COPY : 0);
     }
 
     private static int penalty(OpenJob job, Origin worker) {

@@ -2,8 +2,10 @@ package dev.grapevine.protocol.jobs;
 
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.CallEvent.Cause;
+import dev.grapevine.protocol.step.Departures;
 import dev.grapevine.protocol.step.JobPolicy;
 import java.util.List;
+import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -27,16 +29,21 @@ final class FailureRecorder {
         record(entry, attempts, cause, null, "");
     }
 
-    void record(JobEntry entry, int attempts, Cause cause, @Nullable Origin worker, String error) {
+    void record(JobEntry entry, int attempts, Cause reported, @Nullable Origin worker, String error) {
         if (entry.isPlaceholder) {
             table.remove(entry);
             return;
         }
         JobState state = entry.state;
         JobPolicy policy = entry.decode().job().policy();
-        JobPolicy.History history = policy.after(entry.history(), attempts, cause, worker);
-        long delay = policy.delay(history, cause, random);
         long now = index.now().wallMillis();
+        Departures departures = JobPolicy.isDeparture(reported) && attempts > state.attempts()
+                ? state.departures().after(Objects.requireNonNullElse(worker, state.owner()), index.members(), now)
+                : state.departures();
+        Cause cause =
+                departures.isExcessive() && !departures.equals(state.departures()) ? Cause.RESPONDER_LOST : reported;
+        JobPolicy.History history = policy.after(entry.history().with(departures), attempts, cause, worker);
+        long delay = policy.delay(history, cause, random);
         entry.failedWorkers = delay == JobPolicy.NEVER ? List.of() : history.failedWorkers();
         if (delay == JobPolicy.NEVER) {
             String reason = cause == Cause.RESPONDER_LOST

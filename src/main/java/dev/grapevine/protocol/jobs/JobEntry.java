@@ -87,7 +87,8 @@ final class JobEntry {
     }
 
     JobPolicy.History history() {
-        return new JobPolicy.History(state.attempts(), state.failures(), state.crashes(), failedWorkers);
+        return new JobPolicy.History(
+                state.attempts(), state.failures(), state.crashes(), state.departures(), failedWorkers);
     }
 
     /** See {@link JobPolicy#concurrency}. */

@@ -5,6 +5,7 @@ import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.header.Headers;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.Departures;
 import dev.grapevine.protocol.step.JobPolicy;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -37,6 +38,7 @@ public final class JobFormat {
     private static final int ORIGIN_BYTES = 24;
     private static final int JOB_BYTES = 2 + ORIGIN_BYTES + 10 * Long.BYTES + 3 * Integer.BYTES;
     private static final int STATE_BYTES = 3 + ORIGIN_BYTES + 3 * Long.BYTES + 3 * Integer.BYTES;
+    private static final int DEPARTURES_BYTES = 1 + Long.BYTES;
 
     private static final Pattern PLACEHOLDER_ID = Pattern.compile("\0[0-9a-f]{32}");
 
@@ -174,8 +176,11 @@ public final class JobFormat {
 
     static Bytes encode(JobState state) {
         Bytes error = Bytes.utf8(state.error());
-        ByteBuffer out =
-                ByteBuffer.allocate(STATE_BYTES + error.length()).put(VERSION).put(state.phase().number);
+        Departures departures = state.departures();
+        ByteBuffer out = ByteBuffer.allocate(
+                        STATE_BYTES + error.length() + (departures.count() == 0 ? 0 : DEPARTURES_BYTES))
+                .put(VERSION)
+                .put(state.phase().number);
         put(out, state.owner())
                 .putLong(state.serial())
                 .putLong(state.position())
@@ -183,7 +188,10 @@ public final class JobFormat {
                 .putInt(state.attempts())
                 .putInt(state.failures())
                 .put((byte) state.crashes());
-        return Bytes.wrap(put(out, error).array());
+        if (put(out, error).hasRemaining()) {
+            out.put((byte) departures.count()).putLong(departures.lastAt());
+        }
+        return Bytes.wrap(out.array());
     }
 
     /** Returns the state, or null if this version cannot read it. */
@@ -203,7 +211,10 @@ public final class JobFormat {
                     in.getInt() & Integer.MAX_VALUE,
                     in.getInt() & Integer.MAX_VALUE,
                     in.get() & 0xff,
-                    field(in, value).utf8());
+                    field(in, value).utf8(),
+                    in.remaining() < DEPARTURES_BYTES
+                            ? Departures.NONE
+                            : new Departures(in.get() & 0xff, in.getLong()));
         } catch (BufferUnderflowException | IndexOutOfBoundsException malformed) {
             return null;
         }

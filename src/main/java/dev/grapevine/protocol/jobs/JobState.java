@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.jobs;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.Departures;
 import dev.grapevine.protocol.step.JobPolicy;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +26,8 @@ record JobState(
         int attempts,
         int failures,
         int crashes,
-        String error) {
+        String error,
+        Departures departures) {
 
     enum Phase {
         /** Delayed, waiting, or in an attempt that is not recorded. */
@@ -56,11 +58,20 @@ record JobState(
     }
 
     JobState with(Phase next, Origin by) {
-        return new JobState(next, by, serial, position, time, attempts, failures, crashes, "");
+        return new JobState(next, by, serial, position, time, attempts, failures, crashes, "", departures);
     }
 
     JobState after(JobPolicy.History ended, Phase next, Origin by, long at, String failure) {
         return new JobState(
-                next, by, serial, position, at, ended.attempts(), ended.failures(), ended.crashes(), failure);
+                next,
+                by,
+                serial,
+                position,
+                at,
+                ended.attempts(),
+                ended.failures(),
+                ended.crashes(),
+                failure,
+                ended.departures());
     }
 }

@@ -5,6 +5,7 @@ import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TreeChange;
+import dev.grapevine.protocol.step.Departures;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.HashSet;
@@ -206,8 +207,8 @@ final class JobTable {
     void addPlaceholder(JobEntry job) {
         Bytes key = JobFormat.placeholderKey(job);
         JobState was = job.state;
-        JobState state =
-                new JobState(was.phase(), was.owner(), was.serial(), was.position(), 0, was.attempts(), 0, 0, "");
+        JobState state = new JobState(
+                was.phase(), was.owner(), was.serial(), was.position(), 0, was.attempts(), 0, 0, "", Departures.NONE);
         StoredJob placeholder = Objects.requireNonNull(JobFormat.placeholder(key, state));
         update(index.put(key, JobFormat.encode(placeholder), placeholder, state), state);
     }

@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.jobs;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.Departures;
 
 /**
  * The entry of a job, which is written once: rewriting it would undo a concurrent removal.
@@ -16,6 +17,6 @@ record StoredJob(Origin owner, long serial, long position, long enqueuedAt, NewJ
     JobState initialState() {
         long dueAt = job.delay() == 0 ? 0 : enqueuedAt + job.delay();
         JobState.Phase phase = dueAt != 0 && job.orderKey() != null ? JobState.Phase.PENDING : JobState.Phase.QUEUED;
-        return new JobState(phase, owner, serial, position, dueAt, 0, 0, 0, "");
+        return new JobState(phase, owner, serial, position, dueAt, 0, 0, 0, "", Departures.NONE);
     }
 }

@@ -41,8 +41,17 @@ public record JobPolicy(int maxAttempts, long minBackoff, long maxBackoff, long 
      * @param crashes how many members were lost while they may have been running it; for a stored job, in a row
      * @param failedWorkers the workers of the latest failures
      */
-    public record History(int attempts, int failures, int crashes, List<Origin> failedWorkers) {
-        public static final History NONE = new History(0, 0, 0, List.of());
+    public record History(int attempts, int failures, int crashes, Departures departures, List<Origin> failedWorkers) {
+        public static final History NONE = new History(0, 0, 0, Departures.NONE, List.of());
+
+        public History with(Departures next) {
+            return new History(attempts, failures, crashes, next, failedWorkers);
+        }
+
+        /** Returns whether the job may have ended a member. */
+        public boolean hasLostWorker() {
+            return crashes > 0 || departures.count() > 0;
+        }
     }
 
     /** Returns whether a queue has capacity for a job. An empty one takes a job of any size. */
@@ -54,13 +63,15 @@ public record JobPolicy(int maxAttempts, long minBackoff, long maxBackoff, long 
     public History after(History before, int attempts, Cause cause, @Nullable Origin worker) {
         int crashes = before.crashes + (cause == Cause.RESPONDER_LOST ? 1 : 0);
         if (isStored && isInterruption(cause)) {
-            return new History(attempts, before.failures, crashes, before.failedWorkers);
+            return new History(attempts, before.failures, crashes, before.departures, before.failedWorkers);
         }
         List<Origin> workers = Stream.concat(Stream.ofNullable(worker), before.failedWorkers.stream())
                 .distinct()
                 .limit(MAX_FAILED_WORKERS)
                 .toList();
-        return new History(attempts, before.failures + 1, isStored ? 0 : crashes, workers);
+        return isStored
+                ? new History(attempts, before.failures + 1, 0, Departures.NONE, workers)
+                : new History(attempts, before.failures + 1, crashes, before.departures, workers);
     }
 
     /** Returns the time from the attempt that has produced a history until the next one, or {@link #NEVER}. */
@@ -88,11 +99,13 @@ public record JobPolicy(int maxAttempts, long minBackoff, long maxBackoff, long 
         return history.crashes < SUSPECT_CRASHES ? UNLIMITED : history.crashes == SUSPECT_CRASHES ? SUSPECT_GROUP : 1;
     }
 
+    /** Returns whether an attempt that has started ends so if its worker shuts down. */
+    public static boolean isDeparture(Cause cause) {
+        return cause == Cause.ABANDONED || cause == Cause.CANCELLED || cause == Cause.STOPPED;
+    }
+
     private static boolean isInterruption(Cause cause) {
-        return cause == Cause.RESPONDER_LOST
-                || cause == Cause.ABANDONED
-                || cause == Cause.CANCELLED
-                || cause == Cause.STOPPED;
+        return cause == Cause.RESPONDER_LOST || isDeparture(cause);
     }
 
     private static long jittered(double nanos, RandomGenerator random) {

@@ -303,9 +303,9 @@ class CallSessionTest {
         peer.take();
         for (Status expected : List.of(Status.UNDECODABLE, Status.FAILED)) {
             node.peersFlagUndecodable = expected == Status.UNDECODABLE;
-            peer.send(call(expected.ordinal(), QUEUE));
+            peer.send(call(7, QUEUE));
             node.finish(node.takeExecute(), Status.UNDECODABLE);
-            assertThat(peer.take()).containsExactly(new Reply(expected.ordinal(), expected, 1, Bytes.EMPTY));
+            assertThat(peer.take()).containsExactly(new Reply(7, expected, 1, Bytes.EMPTY));
         }
     }
 

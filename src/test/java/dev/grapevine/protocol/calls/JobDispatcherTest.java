@@ -20,6 +20,7 @@ import dev.grapevine.protocol.step.CallEvent.Cause;
 import dev.grapevine.protocol.step.CallEvent.Failed;
 import dev.grapevine.protocol.step.CallEvent.Stall;
 import dev.grapevine.protocol.step.CallEvent.Stalled;
+import dev.grapevine.protocol.step.Departures;
 import dev.grapevine.protocol.step.JobPolicy;
 import dev.grapevine.protocol.step.JobPolicy.History;
 import java.util.ArrayList;
@@ -350,7 +351,7 @@ class JobDispatcherTest {
     }
 
     private static CallCommand stored(long id, List<Origin> failedOn) {
-        History history = new History(failedOn.size(), failedOn.size(), 0, failedOn);
+        History history = new History(failedOn.size(), failedOn.size(), 0, Departures.NONE, failedOn);
         return new CallCommand.Submit(id, QUEUE, null, policy(100, true), Bytes.EMPTY, 0, history);
     }
 

@@ -13,6 +13,7 @@ import dev.grapevine.header.Headers;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.CallCommand;
+import dev.grapevine.protocol.step.Departures;
 import dev.grapevine.protocol.step.JobPolicy;
 import dev.grapevine.protocol.step.Time;
 import java.time.Duration;
@@ -57,7 +58,7 @@ class JobCoreTest {
         var policy = new JobPolicy(10, 11_000_000, 12_000_000, 13_000_000, true);
         var job = new StoredJob(
                 GONE, 4, 5, 6, new NewJob(true, 7, 8L, 9, policy, 14, Headers.of("k", "v"), Bytes.utf8("hi")));
-        var state = new JobState(JobState.Phase.DEAD, GONE, 4, 5, 6, 7, 6, 8, "no");
+        var state = new JobState(JobState.Phase.DEAD, GONE, 4, 5, 6, 7, 6, 8, "no", Departures.NONE);
 
         assertThat(JobFormat.job(hex(JOB_1))).isEqualTo(job);
         assertThat(JobFormat.encode(job)).isEqualTo(hex(JOB_1));
@@ -66,6 +67,14 @@ class JobCoreTest {
         assertThat(KEY).isEqualTo(hex("00056d61696c736100"));
         assertThat(JobFormat.releaseKey(GONE)).isEqualTo(hex("0000" + ORIGIN_1 + "02"));
         assertThat(JobIds.hash("account")).isEqualTo(6897867205665970006L);
+    }
+
+    @Test
+    void departuresFollowTheFieldsThatEarlierReleasesRead() {
+        var state = new JobState(JobState.Phase.DEAD, GONE, 4, 5, 6, 7, 6, 8, "no", new Departures(2, 9));
+
+        assertThat(JobFormat.encode(state)).isEqualTo(hex(STATE_1 + "020000000000000009"));
+        assertThat(JobFormat.state(hex(STATE_1 + "020000000000000009ffff"))).isEqualTo(state);
     }
 
     @Test
@@ -94,7 +103,9 @@ class JobCoreTest {
         turn(Duration.ZERO);
         turn(Duration.ofSeconds(5));
 
-        put(STATE_KEY, JobFormat.encode(new JobState(JobState.Phase.QUEUED, rival, 4, 5, 0, 0, 0, 0, "")));
+        put(
+                STATE_KEY,
+                JobFormat.encode(new JobState(JobState.Phase.QUEUED, rival, 4, 5, 0, 0, 0, 0, "", Departures.NONE)));
         turn(Duration.ZERO);
         agree();
         agree();
