@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -48,11 +49,10 @@ class UpdateIsolationTest extends LoopbackNodes {
     }
 
     @Test
-    void everyWriteOfItsOwnKeyFailsInsideAFunction() {
+    void aFunctionThatKeepsWritingItsOwnKeyFails() {
         List<Mono<?>> writes = List.of(
                 map.put("a", "inner"),
                 map.put("a", "inner", Replicas.all(), PATIENCE),
-                map.putIfAbsent("a", "inner"),
                 map.withStrictReads().remove("a"),
                 map.putAll(Map.of("a", "inner")),
                 map.putAll(Flux.just(Map.entry("a", "inner"))),
@@ -60,13 +60,39 @@ class UpdateIsolationTest extends LoopbackNodes {
                 other.update("b", value -> map.put("a", "inner").thenReturn("b").block(PATIENCE)));
 
         for (Mono<?> write : writes) {
+            map.put("a", "first").block(PATIENCE);
             StepVerifier.create(
                             map.update("a", value -> write.thenReturn("outer").block(PATIENCE)))
                     .expectErrorMessage("Cannot write a key of map 'm' from the function that is updating it."
                             + " Return the new value instead")
                     .verify(PATIENCE);
+            assertThat(map.get("a")).isNotEqualTo("outer");
         }
-        assertThat(map.size()).isZero();
+    }
+
+    @Test
+    void aFunctionMayCreateItsOwnEntryFirst() {
+        Mono<String> update = map.update("a", value -> {
+            if (value == null) {
+                map.put("a", "created").block(PATIENCE);
+            }
+            return value + "+";
+        });
+
+        assertThat(update.block(PATIENCE)).isEqualTo("created+");
+    }
+
+    @Test
+    void aFunctionMayStartAnUpdateAsAFuture() {
+        AtomicReference<CompletableFuture<String>> nested = new AtomicReference<>();
+
+        map.update("a", value -> {
+                    nested.set(map.update("a", this::add).toFuture());
+                    return "outer";
+                })
+                .block(PATIENCE);
+
+        assertThat(nested.get()).succeedsWithin(PATIENCE).isEqualTo("outer+");
     }
 
     @Test

@@ -15,8 +15,7 @@ final class UpdateScope {
 
     private static final ThreadLocal<UpdateScope> CURRENT = new ThreadLocal<>();
 
-    private static final Pattern WAITING_METHOD =
-            Pattern.compile("reactor\\.core\\.publisher\\.(Mono|Flux)\\.(block.*|toFuture)");
+    private static final Pattern WAITING_METHOD = Pattern.compile("reactor\\.core\\.publisher\\.(Mono|Flux)\\.block.*");
 
     /** The acyclic wait-for graph of stores, with the number of calls on each edge. Guarded by itself. */
     private static final Map<Wait, Integer> WAITS = new LinkedHashMap<>();
@@ -30,6 +29,10 @@ final class UpdateScope {
     private final @Nullable UpdateScope waiter;
 
     private volatile boolean hasWritten;
+    private volatile boolean hasWrittenOwnKey;
+
+    /** Whether an earlier run of the function has invalidated itself, as one that first creates its entry does. */
+    private volatile boolean isRepeating;
 
     /** Must be called when the update is subscribed to. */
     UpdateScope(WriteSequencer store, Bytes key) {
@@ -55,6 +58,7 @@ final class UpdateScope {
     <V> @Nullable V apply(Function<@Nullable V, @Nullable V> change, @Nullable V current) {
         UpdateScope before = current();
         CURRENT.set(this);
+        isRepeating = hasWrittenOwnKey;
         try {
             return change.apply(current);
         } finally {
@@ -66,12 +70,15 @@ final class UpdateScope {
         return hasWritten;
     }
 
-    /** Notes a write by the function, and fails if it would make this update or a waiting one run again. */
+    /** Notes a write by the function, and fails if it would make this update or a waiting one run again, twice. */
     void checkWrite(String name, WriteSequencer target, Bytes written) {
         hasWritten = true;
         if (store.equals(target) && key.equals(written)) {
-            throw new IllegalStateException("Cannot write a key of map '" + name
-                    + "' from the function that is updating it. Return the new value instead");
+            if (isRepeating) {
+                throw new IllegalStateException("Cannot write a key of map '" + name
+                        + "' from the function that is updating it. Return the new value instead");
+            }
+            hasWrittenOwnKey = true;
         }
         if (waiter != null) {
             waiter.checkWrite(name, target, written);
