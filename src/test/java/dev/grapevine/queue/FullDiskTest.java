@@ -58,6 +58,24 @@ class FullDiskTest {
         assertThat(jobs.done).containsExactlyInAnyOrder("first", "second");
     }
 
+    @Test
+    void aDiskDoesNotConfirmAJobThatWasLostOnItsLink() {
+        JobCluster jobs = stored(3);
+        jobs.cluster.disk(0).capacity(0);
+        jobs.cluster.disk(1).capacity(0);
+        jobs.await(jobs.queue(0).enqueue("first"));
+        jobs.cluster.advance(Duration.ofSeconds(2));
+        jobs.cluster.faults().forgetConnections(2);
+
+        jobs.await(jobs.queue(0).enqueue("x".repeat(200_000)));
+        IntStream.range(0, 3).forEach(jobs.cluster::crash);
+        jobs.restart(2);
+        jobs.work(Duration.ZERO, 2);
+        jobs.settle(2);
+
+        assertThat(jobs.done.size()).isEqualTo(2);
+    }
+
     private static JobCluster stored(int members) {
         return new JobCluster(members, builder -> builder.storage(SyncPolicy.EVERY_SECOND));
     }

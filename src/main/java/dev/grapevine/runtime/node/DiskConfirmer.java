@@ -1,17 +1,24 @@
 package dev.grapevine.runtime.node;
 
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.jobs.JobFormat;
+import dev.grapevine.protocol.step.Input.Confirm.What;
+import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.storage.StorageException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.util.retry.Retry;
 
 /**
- * Confirms that some member's disk has this member's jobs. If its own has failed, it publishes a request, which follows
- * the jobs on each link. The others repeat the request once their logs have all that they have received.
+ * Confirms that some member's disk has this member's jobs. If its own has failed, it finds the members that hold
+ * them, and publishes a request. Each member repeats it with its own name once its log has all that it has received.
  */
 final class DiskConfirmer {
 
@@ -29,8 +36,11 @@ final class DiskConfirmer {
 
     private long lastRequest;
 
-    /** The latest request, if its wait has ended and no member has answered it since. */
-    private volatile @Nullable String unanswered;
+    /** The latest request, until any member has answered it. */
+    private @Nullable String awaited;
+
+    /** Whether the wait for that answer has ended. */
+    private volatile boolean isRefusing;
 
     DiskConfirmer(NodeComponents node, Origin self, Scheduler eventLoop) {
         this.node = node;
@@ -46,11 +56,22 @@ final class DiskConfirmer {
             return Mono.empty();
         }
         return Mono.when(
-                answers.sums()
-                        .filter(given -> unanswered != null && given.containsKey(unanswered))
-                        .doOnNext(given -> unanswered = null),
+                answers.sums().doOnNext(this::answered),
                 requests.sums().skipWhile(Map::isEmpty).switchMap(open -> logged().doOnSuccess(
-                                done -> answers.publish(open))));
+                                done -> answers.publish(signed(open)))));
+    }
+
+    private Map<String, Long> signed(Map<String, Long> open) {
+        return open.keySet().stream()
+                .collect(Collectors.toMap(request -> request + self, request -> 1L, Long::sum, TreeMap::new));
+    }
+
+    private void answered(Map<String, Long> given) {
+        String request = awaited;
+        if (request != null && given.keySet().stream().anyMatch(answer -> answer.startsWith(request))) {
+            awaited = null;
+            isRefusing = false;
+        }
     }
 
     /** Waits for as long as the disk fails. */
@@ -69,26 +90,38 @@ final class DiskConfirmer {
         if (failure == null) {
             return Mono.empty();
         }
-        String request = self + "/" + ++lastRequest;
-        boolean isAlone = node.views().members().members().stream()
-                .allMatch(member -> member.origin().equals(self));
-        return Mono.delay(Duration.ZERO, eventLoop) // leaves the current step
-                .doOnNext(due -> requests.publish(Map.of(request, 1L)))
-                .thenMany(answers.sums().take(isAlone ? Duration.ZERO : TIMEOUT, eventLoop))
-                .filter(given -> given.containsKey(request))
-                .hasElements()
-                .flatMap(isAnswered -> {
-                    unanswered = isAnswered ? null : request;
-                    return isAnswered
+        String request = self + "/" + ++lastRequest + "/";
+        return holders().flatMap(holders -> Mono.delay(Duration.ZERO, eventLoop) // leaves the current step
+                .doOnNext(due -> {
+                    awaited = request;
+                    requests.publish(Map.of(request, 1L));
+                })
+                .thenMany(answers.sums().take(holders.isEmpty() ? Duration.ZERO : TIMEOUT, eventLoop))
+                .any(given -> holders.stream().anyMatch(holder -> given.containsKey(request + holder.origin())))
+                .flatMap(isStored -> {
+                    isRefusing = !isStored && awaited != null;
+                    return isStored
                             ? Mono.empty()
                             : Mono.error(notStored(
                                     "The change of jobs may take effect, but no member's disk has it. ", failure));
-                });
+                }));
+    }
+
+    /** Emits the other members that have this member's jobs. A request can overtake a write that was lost on its link. */
+    private Mono<List<Member>> holders() {
+        List<Member> others = node.views().members().members().stream()
+                .filter(member -> !member.origin().equals(self))
+                .toList();
+        return node.views()
+                .confirmations()
+                .await(JobFormat.STORE, present -> present + (node.status().isLeaving() ? 1 : 0), TIMEOUT, What.WRITTEN)
+                .thenReturn(others)
+                .onErrorResume(NotConfirmedException.class, late -> Mono.just(late.confirmed()));
     }
 
     /** Fails while no disk is known to work, so that a caller who repeats a job does not add copies of it. Thread-safe. */
     void check() {
-        Throwable failure = unanswered == null ? null : node.storage().logFailure();
+        Throwable failure = isRefusing ? node.storage().logFailure() : null;
         if (failure != null) {
             throw notStored("The job was not enqueued, because no member's disk can take it. ", failure);
         }
