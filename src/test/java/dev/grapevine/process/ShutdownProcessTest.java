@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class ShutdownProcessTest {
 
-    private record Pair(MemberProcess member, MemberProcess peer) {}
+    private record Pair(MemberProcess member, MemberProcess peer, String seed) {}
 
     private final ProcessCluster cluster = new ProcessCluster();
 
@@ -85,6 +85,11 @@ class ShutdownProcessTest {
         assertThat(pairs.get(0).member.endsWithin(Duration.ofSeconds(10))).isFalse();
         assertThat(pairs).as("members that wait for their long job").noneMatch(pair -> pair.member.hasEnded());
         cluster.kill("plain", "spring");
+        // The interrupted jobs do not start on the last copy.
+        List<String> addresses = ProcessCluster.freeAddresses(2);
+        for (Pair pair : pairs) {
+            launch("replacement-of-" + pair.member.name, addresses.remove(0), pair.seed);
+        }
 
         int items = ShutdownMember.ITEMS;
         assertThat(pairs).allSatisfy(pair -> assertThat(run(pair.peer, ShutdownMember.Command.COUNT))
@@ -98,7 +103,7 @@ class ShutdownProcessTest {
         List<Pair> pairs = new ArrayList<>();
         for (String name : List.of("plain", "spring")) {
             String seed = addresses.remove(0);
-            pairs.add(new Pair(launch(name, addresses.remove(0), seed), launch("peer-of-" + name, seed, seed)));
+            pairs.add(new Pair(launch(name, addresses.remove(0), seed), launch("peer-of-" + name, seed, seed), seed));
         }
         for (Pair pair : pairs) {
             run(pair.peer, ShutdownMember.Command.SUBSCRIBE);
