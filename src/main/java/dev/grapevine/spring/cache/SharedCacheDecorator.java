@@ -91,12 +91,21 @@ class SharedCacheDecorator implements Cache {
             return target.get(key, loader);
         }
         AtomicReference<Load<Object>> load = new AtomicReference<>();
-        T value = target.get(key, () -> {
-            load.set(beginLoad(key));
-            return loader.call();
-        });
-        discardIfStale(key, load.get());
-        return value;
+        BlockingLoads loads = named.local().loads();
+        loads.awaitStale(target, key);
+        try {
+            return target.get(key, () -> {
+                Load<Object> began = beginLoad(key);
+                load.set(began);
+                loads.begin(target, key, began);
+                return loader.call();
+            });
+        } finally {
+            Load<Object> began = load.get();
+            if (began != null) {
+                loads.end(key, began, () -> discardIfStale(key, began));
+            }
+        }
     }
 
     @Override

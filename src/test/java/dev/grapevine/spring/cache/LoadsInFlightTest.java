@@ -13,6 +13,7 @@ import java.time.LocalDate;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -146,6 +147,34 @@ class LoadsInFlightTest {
         assertThat(slow).succeedsWithin(SOON);
 
         assertThat(method.find.apply(there, Mono.just(-1)).block(SOON)).isEqualTo(200);
+    }
+
+    @Test
+    void aSlowSyncLoadDelaysNoEvictionAndIsNotSharedWithALaterReader() {
+        CompletableFuture<Integer> old = new CompletableFuture<>();
+        CompletableFuture<Void> loading = new CompletableFuture<>();
+        there.blockingSync("rice", Mono.just(1));
+        CompletableFuture<Integer> slow = Method.BLOCKING_SYNC
+                .find
+                .apply(there, Mono.fromFuture(old).doOnSubscribe(started -> loading.complete(null)))
+                .toFuture();
+        try {
+            assertThat(loading).succeedsWithin(SOON);
+
+            applications.delivered(() -> here.evict("tea"));
+            applications.delivered(() -> here.evict("rice"));
+            assertThat(there.blockingSync("rice", Mono.just(2))).isEqualTo(2);
+            FutureTask<Integer> later = new FutureTask<>(() -> there.blockingSync("tea", Mono.just(200)));
+            Thread reader = new Thread(later);
+            reader.start();
+            await(() -> reader.getState() != Thread.State.RUNNABLE);
+            old.complete(100);
+
+            assertThat(later).succeedsWithin(SOON).isEqualTo(200);
+            assertThat(slow).succeedsWithin(SOON).isEqualTo(100);
+        } finally {
+            old.complete(100);
+        }
     }
 
     @Test
