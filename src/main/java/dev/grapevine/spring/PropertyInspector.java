@@ -48,6 +48,11 @@ final class PropertyInspector {
 
     private static final Pattern NOISE = Pattern.compile("^spring|[^a-z0-9]");
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([\\w.-]+)");
+    private static final Pattern VARIABLE = Pattern.compile("\\$\\([\\w.-]+\\)|\\$[A-Z][A-Z0-9_]+\\b");
+    private static final Pattern COMMENT = Pattern.compile("\\s#");
+
+    /** An IPv6 address has brackets too, but it starts with hexadecimal digits and two colons. */
+    private static final Pattern BRACKETS = Pattern.compile("^\\[(?![\\p{XDigit}]*:[\\p{XDigit}]*:)");
 
     private final Environment environment;
     private final Map<String, String> types;
@@ -114,7 +119,11 @@ final class PropertyInspector {
                 .filter(bound -> bound.getName().equals(name)
                         || bound.getValue().toString().equals(written.getValue().toString()))
                 .isPresent();
-        if (!isBound
+        if (written.getValue().toString().isEmpty()
+                && types.keySet().stream().anyMatch(known -> known.startsWith(name + "."))) {
+            warnings.add("'" + name + "' is an empty group, which Spring cannot bind: " + written.getOrigin()
+                    + ". Remove it, or indent its properties under it.");
+        } else if (!isBound
                 && meant.isPresent()
                 && written.getOrigin() instanceof PropertySourceOrigin place
                 && place.getPropertyName().equals(asIn(place, meant.get()))) {
@@ -144,7 +153,7 @@ final class PropertyInspector {
         }
     }
 
-    /** Returns the known property that differs by a typing error, or else the only one that differs by a group. */
+    /** Returns the known property that differs by a typing error, or else by a group or by its last word. */
     private Optional<ConfigurationPropertyName> nearest(ConfigurationPropertyName name) {
         String written = letters(name.toString());
         int maxEdits = written.length() < "grapevine".length() + 6 ? 1 : 2;
@@ -156,6 +165,11 @@ final class PropertyInspector {
                 .filter(known -> editDistance(written, letters(known)) <= maxEdits)
                 .min(Comparator.comparingInt(known -> editDistance(written, letters(known))))
                 .or(() -> regrouped.size() == 1 ? Optional.of(regrouped.get(0)) : Optional.empty())
+                .or(() -> types.keySet().stream()
+                        .filter(known -> letters(known).equals(written + "enabled")
+                                || letters(known).equals(written + "path")
+                                || letters(known).equals(written.replaceFirst("s?names$", "s")))
+                        .findFirst())
                 .map(ConfigurationPropertyName::of);
     }
 
@@ -210,9 +224,10 @@ final class PropertyInspector {
     }
 
     private void checkValue(String name, String type) {
-        checkResolved(name, text(name));
+        checkText(name, text(name));
         if (type.startsWith(List.class.getName())) {
-            bind(name, Bindable.listOf(String.class)).orElse(List.of()).forEach(value -> checkResolved(name, value));
+            PropertyText.list(bind(name, Bindable.listOf(String.class)).orElse(List.of()))
+                    .forEach(entry -> checkEntry(name, entry));
         } else if (type.equals(Duration.class.getName())) {
             PropertyText.missingUnit(name, text(name)).ifPresent(warnings::add);
         } else if (type.equals(DataSize.class.getName())) {
@@ -228,6 +243,28 @@ final class PropertyInspector {
                         }
                     });
         }
+    }
+
+    private void checkEntry(String name, String entry) {
+        checkText(name, entry);
+        String uncommented = PropertyText.text(COMMENT.split(entry, 2)[0]);
+        boolean isIndexed = text(name).isEmpty(); // the way to write an entry that does contain a space
+        if (BRACKETS.matcher(uncommented).find() || uncommented.matches(isIndexed ? ".*[,;].*" : ".*[\\s;].*")) {
+            warnings.add(name + " has an entry that looks like a list, but is read as one value."
+                    + " Write one line with commas and without brackets: " + name + "=a,b");
+        }
+    }
+
+    /** Warns of syntax that Spring keeps as text. The value is not logged, since it may hold a secret. */
+    private void checkText(String name, String value) {
+        if (COMMENT.matcher(value).find()) {
+            warnings.add("The comment after # is part of the value of " + name + ". Put it on its own line.");
+        }
+        if (VARIABLE.matcher(value).find()) {
+            warnings.add(name + " contains a variable that was not expanded. Write ${NAME} instead of $NAME or"
+                    + " $(NAME), and define it.");
+        }
+        checkResolved(name, value);
     }
 
     private void checkResolved(String name, String value) {

@@ -127,6 +127,10 @@ class AllPropertiesTest {
         "lease.rule, leases.rule",
         "worker.enabled, workers.enabled",
         "drain-timuot, drain-timeout",
+        "caches.names, caches",
+        "cache-names, caches",
+        "workers, workers.enabled",
+        "storage, storage.path",
         "caches.eviction-wait, eviction-wait",
         "probe-interval, membership.probe-interval"
     })
@@ -156,6 +160,56 @@ class AllPropertiesTest {
         }
         assertThat(warnings(file(Map.of("grapevine.name", "${POD}", "POD", "a", "grapevine.zone", "${ZONE:b}"))))
                 .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"secret # shared, own line", "secret-$(POD), ${NAME}", "/secret/$HOSTNAME/a, ${NAME}"})
+    void everyCommentAndUnexpandedVariableIsReportedWithoutTheValue(String value, String advice) {
+        for (JsonNode property : PROPERTIES) {
+            for (String key : keys(property)) {
+                if (key.startsWith("grapevine.metadata.")) { // free text
+                    continue;
+                }
+                assertThat(warnings(file(Map.of(key, value))))
+                        .singleElement()
+                        .asString()
+                        .contains(key.replace("[0]", ""), advice)
+                        .doesNotContain("secret");
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"[a, b]", "[a]", "[\"a\",\"b\"]", "[a:1,b:1]", "a b", "a;b", "-a -b"})
+    void everyListWithoutPlainCommasIsReported(String value) {
+        assertThat(names("List<java.lang.String>")).isNotEmpty().allSatisfy(name -> assertThat(
+                        warnings(file(Map.of(name, value))))
+                .singleElement()
+                .asString()
+                .endsWith(name + "=a,b"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "seeds | [::1]:7946, [fe80::1%eth0]:7946 , dns:a:7946,",
+                "caches | 'com.shop.Prices$Net, a#b'",
+                "caches[0] | user profiles",
+                "storage.path | C:/Program Files/$data",
+                "metadata.note | [a b; c]",
+                "metadata.ticket | fixes #12 for $USD"
+            })
+    void aValueThatOnlyResemblesAMistakeIsNotReported(String name, String value) {
+        assertThat(warnings(file(Map.of("grapevine." + name, value)))).isEmpty();
+    }
+
+    @Test
+    void anEmptyGroupIsReportedAsSuch() {
+        assertThat(warnings(file(Map.of("grapevine.storage", ""))))
+                .singleElement()
+                .asString()
+                .startsWith("'grapevine.storage' is an empty group");
     }
 
     @Test
