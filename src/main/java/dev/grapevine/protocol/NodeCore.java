@@ -133,7 +133,7 @@ public final class NodeCore {
         this.stores = new AntiEntropyCore(self.origin(), lifecycle, settings.antiEntropy(), random, now, capabilities);
         overlay.deployment().setStartingCheck(stores::lacksReadyPeer);
         stores.setSlowCheck(links::isDoubtful);
-        stores.setHealthCheck(peer -> links.state(peer) == LinkState.HEALTHY);
+        stores.setHealthCheck(links::isPrompt);
         topics.setLinkChecks(links::isSkipped, links::mayCatchUp);
         topics.setJoiningCheck(this::mayLackMembers);
         this.rumors =

@@ -14,6 +14,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -71,6 +73,29 @@ class ReadYourWritesTest {
         cluster.advance(Duration.ofSeconds(15));
         cluster.stall(2, Duration.ofMillis(100));
         assertVisible(writer().put("k", "last"), Map.of("k", "last"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 6, 30})
+    void theOnlyPeerIsWaitedForSoonAfterItsPause(int seconds) {
+        cluster = start(SimulatedCluster.builder(), 2);
+        Duration resumed = cluster.time().plusSeconds(seconds);
+        cluster.stall(1, Duration.ofSeconds(seconds));
+        List<Long> slow = new ArrayList<>();
+
+        while (cluster.time().compareTo(resumed.plusSeconds(2)) < 0) {
+            Duration start = cluster.time();
+            long millis = millis(writer().put("k", start.toString()));
+            if (start.compareTo(resumed.plusMillis(300)) >= 0) {
+                assertThat(map(1).get("k")).isEqualTo(start.toString());
+            }
+            if (millis > 5 * ROUND_TRIP_MILLIS) {
+                slow.add(millis);
+            }
+            cluster.advance(Duration.ofMillis(50));
+        }
+
+        assertThat(slow).hasSize(1);
     }
 
     @Test
@@ -140,7 +165,11 @@ class ReadYourWritesTest {
     }
 
     private static SimulatedCluster start(SimulatedClusterBuilder builder) {
-        SimulatedCluster cluster = builder.members(3)
+        return start(builder, 3);
+    }
+
+    private static SimulatedCluster start(SimulatedClusterBuilder builder, int members) {
+        SimulatedCluster cluster = builder.members(members)
                 .latency(Duration.ofMillis(ROUND_TRIP_MILLIS / 2), Duration.ZERO)
                 .start();
         cluster.awaitMembership(LIMIT);

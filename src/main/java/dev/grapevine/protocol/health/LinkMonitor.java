@@ -265,6 +265,16 @@ public final class LinkMonitor {
                 : peer.state(now) != LinkState.HEALTHY || peer.pings.wasSlow(now);
     }
 
+    /** Returns whether a link is healthy, or answers in time again and is only on probation. */
+    public boolean isPrompt(Origin origin) {
+        Peer peer = peers.get(origin);
+        return peer != null
+                && peer.isLinked
+                && !peer.pings.isStalled()
+                && peer.pings.isPrompt(now)
+                && !peer.lag.isLagging(now);
+    }
+
     public boolean isSkipped(Origin origin) {
         Peer peer = peers.get(origin);
         return peer != null && peer.lag.isSkipped();

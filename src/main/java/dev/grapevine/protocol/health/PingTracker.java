@@ -138,6 +138,12 @@ final class PingTracker {
         return isLate ? pingedAt + interval / 5 - now : isUsed ? pingedAt + interval - now : Long.MAX_VALUE;
     }
 
+    /** Returns whether the link answers in time, which it does again well before its probation ends. */
+    boolean isPrompt(long now) {
+        boolean isOverdue = awaited != NONE && now - awaitedSince > SLOW_NANOS + distance();
+        return !isLate || (!isOverdue && (slowAnswers & 1) == 0 && Integer.bitCount(slowAnswers) < LOSSY_ANSWERS);
+    }
+
     /** Returns whether a recent answer was slow, or the next one will be. */
     boolean wasSlow(long now) {
         return slowAnswers != 0 || (awaited != NONE && now - awaitedSince > SLOW_NANOS + distance());
