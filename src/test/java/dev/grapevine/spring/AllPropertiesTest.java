@@ -59,7 +59,7 @@ class AllPropertiesTest {
     void everySpellingBindsOrIsReportedWithOneThatDoes() {
         for (JsonNode property : PROPERTIES) {
             for (String key : keys(property)) {
-                String value = sample(property);
+                String value = key.endsWith("]") ? "/a" : sample(property);
                 for (String spelling : spellings(key)) {
                     assertBindsOrWarns(file(Map.of(spelling, value)), key, spelling, key);
                     assertBindsOrWarns(variables(Map.of(variable(spelling), value)), key, spelling, variable(key));
