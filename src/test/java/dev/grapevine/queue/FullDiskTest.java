@@ -41,6 +41,32 @@ class FullDiskTest {
         assertThat(jobs.done).containsExactly("unconfirmed", "accepted");
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void underSyncAlwaysEnqueueFailsPromptlyUntilTheOwnDiskWorksAgain(int members) {
+        JobCluster jobs = new JobCluster(members, builder -> builder.storage(SyncPolicy.ALWAYS));
+        String cancelled = jobs.await(jobs.queue(0).enqueue("cancelled"));
+        jobs.cluster.disk(0).capacity(0);
+        Duration start = jobs.cluster.time();
+
+        assertThatThrownBy(() -> jobs.await(jobs.queue(0).enqueue("unconfirmed")))
+                .isInstanceOf(StorageException.class)
+                .hasMessageContaining("No space left");
+        assertThatThrownBy(() -> jobs.await(jobs.queue(0).enqueue("refused")))
+                .isInstanceOf(StorageException.class)
+                .hasMessageContainingAll("was not enqueued", "No space left");
+        assertThat(jobs.cluster.time().minus(start)).isLessThan(Duration.ofSeconds(1));
+        assertThatThrownBy(() -> jobs.await(jobs.queue(0).cancel(cancelled))).isInstanceOf(StorageException.class);
+
+        jobs.cluster.disk(0).capacity(Long.MAX_VALUE);
+        jobs.cluster.advance(Duration.ofSeconds(32));
+        jobs.await(jobs.queue(0).enqueue("accepted"));
+        jobs.work(Duration.ZERO, 0);
+        jobs.settle(0);
+
+        assertThat(jobs.done).contains("accepted").doesNotContain("refused");
+    }
+
     @Test
     void aJobThatOnlyAnotherDiskTakesSurvivesAKillOfAllMembers() {
         JobCluster jobs = stored(3);

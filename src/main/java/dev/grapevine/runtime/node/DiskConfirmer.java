@@ -119,11 +119,13 @@ final class DiskConfirmer {
                 .onErrorResume(NotConfirmedException.class, late -> Mono.just(late.confirmed()));
     }
 
-    /** Fails while no disk is known to work, so that a caller who repeats a job does not add copies of it. Thread-safe. */
+    /** Fails while no sufficient disk is known to work, so that a caller who repeats a job does not add copies of it. Thread-safe. */
     void check() {
-        Throwable failure = isRefusing ? node.storage().logFailure() : null;
+        boolean needsOwnDisk = node.storage().requiresSync();
+        Throwable failure = isRefusing || needsOwnDisk ? node.storage().logFailure() : null;
         if (failure != null) {
-            throw notStored("The job was not enqueued, because no member's disk can take it. ", failure);
+            String reason = needsOwnDisk ? "this member's disk has failed. " : "no member's disk can take it. ";
+            throw notStored("The job was not enqueued, because " + reason, failure);
         }
     }
 

@@ -101,7 +101,11 @@ final class ReplicatedJobStore implements JobStore {
 
     @Override
     public Mono<Void> copied() {
-        return await(What.WRITTEN, 2, COPY_TIMEOUT).then(Mono.defer(disks::confirm));
+        // Under the sync policy ALWAYS, no copy makes up for a failed disk, so its error does not wait for one.
+        return Mono.when(
+                        node.storage().written(COPY_TIMEOUT, eventLoop),
+                        node.views().confirmations().await(JobFormat.STORE, upTo(2), COPY_TIMEOUT, What.WRITTEN))
+                .then(Mono.defer(disks::confirm));
     }
 
     @Override
@@ -126,7 +130,7 @@ final class ReplicatedJobStore implements JobStore {
 
     @Override
     public Mono<Void> agreed() {
-        return await(What.CONVERGED, Integer.MAX_VALUE, AGREEMENT_TIMEOUT);
+        return await(What.CONVERGED, upTo(Integer.MAX_VALUE), AGREEMENT_TIMEOUT, AGREEMENT_TIMEOUT);
     }
 
     @Override
@@ -163,10 +167,9 @@ final class ReplicatedJobStore implements JobStore {
         return node.config().environment().nanos().getAsLong();
     }
 
-    private Mono<Void> await(What condition, int most, Duration timeout) {
+    private IntUnaryOperator upTo(int most) {
         // A member that has left is not among the present ones, but still holds a copy.
-        return await(
-                condition, present -> Math.min(most, present + (node.status().isLeaving() ? 1 : 0)), timeout, timeout);
+        return present -> Math.min(most, present + (node.status().isLeaving() ? 1 : 0));
     }
 
     private Mono<Void> await(What condition, IntUnaryOperator needed, Duration timeout, Duration diskTimeout) {
