@@ -90,22 +90,24 @@ class CrashingJobTest {
         });
     }
 
+    /** This looks like the deploy of a single member, but the job may have caused the shutdown. */
     @Test
-    void theDeploysOfASingleMemberDoNotDelayALongJob() {
+    void aYoungMemberWithTheLastCopyWaitsAfterAShutdown() {
         JobCluster jobs = new JobCluster(1);
         jobs.work(job -> Mono.never(), 0);
-        jobs.await(jobs.queue(0).enqueue("export"));
+        jobs.cluster.advance(Duration.ofSeconds(60));
+        jobs.cluster.grow(2);
+        jobs.await(jobs.cluster.node(1).ready());
+        jobs.await(jobs.queue(0).enqueue("exit"));
+        jobs.until(() -> jobs.runs.size() == 1);
+        jobs.work(Duration.ZERO, 1);
 
-        for (int next = 1; next <= 8; next++) {
-            jobs.cluster.advance(Duration.ofSeconds(60));
-            jobs.cluster.grow(next + 1);
-            jobs.await(jobs.cluster.node(next).ready());
-            jobs.work(job -> Mono.never(), next);
-            jobs.stop(next - 1);
-            jobs.cluster.advance(Duration.ofSeconds(5));
+        jobs.stop(0);
+        jobs.cluster.advance(Duration.ofMinutes(4));
+        assertThat(jobs.done).isEmpty();
 
-            assertThat(jobs.runs).hasSize(next + 1);
-        }
+        jobs.cluster.advance(Duration.ofSeconds(90));
+        assertThat(jobs.done).containsExactly("exit");
     }
 
     @Test

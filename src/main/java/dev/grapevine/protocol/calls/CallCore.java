@@ -76,7 +76,7 @@ public final class CallCore {
         this.directory = new Directory(sessions, cluster, step, random);
         this.requests = new RequestCaller(sessions, directory, cluster, step);
         this.lastCopy = new LastCopyGuard(cluster, step);
-        this.jobs = new JobDispatcher(sessions, directory, cluster, lastCopy, step, random);
+        this.jobs = new JobDispatcher(sessions, directory, lastCopy, step, random);
         this.executor = new CallExecutor(sessions, cluster, step);
     }
 

@@ -43,7 +43,6 @@ final class JobDispatcher {
 
     private final SessionTable sessions;
     private final Directory directory;
-    private final ClusterView cluster;
     private final LastCopyGuard lastCopy;
     private final CallStep step;
     private final RandomGenerator random;
@@ -61,15 +60,9 @@ final class JobDispatcher {
     private long arrivals;
 
     JobDispatcher(
-            SessionTable sessions,
-            Directory directory,
-            ClusterView cluster,
-            LastCopyGuard lastCopy,
-            CallStep step,
-            RandomGenerator random) {
+            SessionTable sessions, Directory directory, LastCopyGuard lastCopy, CallStep step, RandomGenerator random) {
         this.sessions = sessions;
         this.directory = directory;
-        this.cluster = cluster;
         this.lastCopy = lastCopy;
         this.step = step;
         this.random = random;
@@ -278,9 +271,7 @@ final class JobDispatcher {
         JobPolicy policy = job.submit.policy();
         job.history = policy.after(job.history, job.history.attempts() + 1, cause, worker.origin());
         if (JobPolicy.isDeparture(cause)) {
-            job.history = job.history.with(job.history
-                    .departures()
-                    .after(worker.origin(), cluster.present().keySet(), step.wallMillis()));
+            job.history = job.history.with(job.history.departures().after(worker.origin(), step.wallMillis()));
         }
         long delay = policy.isStored() ? JobPolicy.NEVER : policy.delay(job.history, cause, random);
         if (job.isCancelled) {

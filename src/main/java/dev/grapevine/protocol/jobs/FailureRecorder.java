@@ -38,7 +38,7 @@ final class FailureRecorder {
         JobPolicy policy = entry.decode().job().policy();
         long now = index.now().wallMillis();
         Departures departures = JobPolicy.isDeparture(reported) && attempts > state.attempts()
-                ? state.departures().after(Objects.requireNonNullElse(worker, state.owner()), index.members(), now)
+                ? state.departures().after(Objects.requireNonNullElse(worker, state.owner()), now)
                 : state.departures();
         Cause cause =
                 departures.isExcessive() && !departures.equals(state.departures()) ? Cause.RESPONDER_LOST : reported;

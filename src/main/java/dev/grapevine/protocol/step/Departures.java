@@ -1,8 +1,6 @@
 package dev.grapevine.protocol.step;
 
 import dev.grapevine.membership.Origin;
-import java.util.Collection;
-import java.util.List;
 
 /**
  * How often a job was interrupted by a worker that shut down. A deploy does that, but so does a job that calls {@code
@@ -21,13 +19,10 @@ public record Departures(int count, long lastAt) {
     /** The longest gap within such a succession. */
     private static final long GAP_MILLIS = 900_000;
 
-    /** The longest time for which a deploy is taken to run the only member beside its successor. */
-    private static final long OVERLAP_MILLIS = 300_000;
-
-    /** Returns the departures after a worker has left these members during an attempt. */
-    public Departures after(Origin worker, Collection<Origin> members, long now) {
+    /** Returns the departures after a worker has shut down during an attempt. */
+    public Departures after(Origin worker, long now) {
         if (count == 0 || now - lastAt > GAP_MILLIS) {
-            return hasSuccessor(worker, members, now) ? NONE : new Departures(1, now);
+            return new Departures(1, now);
         }
         return worker.epoch() > lastAt ? new Departures(count + 1, now) : this;
     }
@@ -35,14 +30,5 @@ public record Departures(int count, long lastAt) {
     /** Returns whether the last one counts as a crash. */
     public boolean isExcessive() {
         return count > TOLERATED;
-    }
-
-    /** After the deploy of a single member, the job would wait for a second one that never comes. */
-    private static boolean hasSuccessor(Origin worker, Collection<Origin> members, long now) {
-        List<Origin> others = members.stream()
-                .filter(member -> !member.equals(worker))
-                .limit(2)
-                .toList();
-        return others.size() == 1 && now - others.get(0).epoch() < Math.min(OVERLAP_MILLIS, (now - worker.epoch()) / 2);
     }
 }

@@ -4,19 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class DeparturesTest {
 
     private static final long MINUTE = 60_000;
-    private static final List<Origin> MEMBERS = List.of(startedAt(1), startedAt(2));
 
     @Test
     void aDeployCountsOnceHoweverManyWorkersOfTheJobItEnds() {
         Departures departures = Departures.NONE;
         for (int worker = 0; worker < 10; worker++) {
-            departures = departures.after(startedAt(3 + worker), MEMBERS, (60 + worker) * MINUTE);
+            departures = departures.after(startedAt(3 + worker), (60 + worker) * MINUTE);
         }
 
         assertThat(departures).isEqualTo(new Departures(1, 60 * MINUTE));
@@ -27,23 +25,13 @@ class DeparturesTest {
         Departures third = new Departures(3, 60 * MINUTE);
 
         assertThat(third.isExcessive()).isFalse();
-        assertThat(third.after(startedAt(61), MEMBERS, 62 * MINUTE).isExcessive())
-                .isTrue();
+        assertThat(third.after(startedAt(61), 62 * MINUTE).isExcessive()).isTrue();
     }
 
     @Test
     void deploysThatAreFarApartDoNotAddUp() {
-        assertThat(new Departures(3, 60 * MINUTE).after(startedAt(61), MEMBERS, 76 * MINUTE))
+        assertThat(new Departures(3, 60 * MINUTE).after(startedAt(61), 76 * MINUTE))
                 .isEqualTo(new Departures(1, 76 * MINUTE));
-    }
-
-    @Test
-    void aSuccessorExcusesOnlyAJobWithoutRecentDepartures() {
-        List<Origin> successor = List.of(startedAt(59));
-        Departures recent = new Departures(1, 58 * MINUTE);
-
-        assertThat(Departures.NONE.after(startedAt(1), successor, 60 * MINUTE)).isEqualTo(Departures.NONE);
-        assertThat(recent.after(startedAt(1), successor, 60 * MINUTE)).isEqualTo(recent);
     }
 
     private static Origin startedAt(long minute) {
