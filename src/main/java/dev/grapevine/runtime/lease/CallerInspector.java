@@ -29,12 +29,19 @@ final class CallerInspector {
 
     /** Returns whether the operators end in {@code block()} or one of its variants, on any thread. */
     static boolean endsInBlock(CoreSubscriber<?> caller) {
-        return last(caller).getClass().getName().startsWith("reactor.core.publisher.Blocking");
+        return isBlockingSubscriber(last(caller));
     }
 
-    /** Returns whether the operators end in something that a thread can wait for. */
+    /** Returns whether the subscriber is that of {@code block()} or {@code toFuture()} itself, and no operator above it. */
     static boolean isAwaited(CoreSubscriber<?> caller) {
-        return endsInBlock(caller) || last(caller) instanceof Future;
+        return operators(caller)
+                .dropWhile(operator -> operator.getClass().getName().contains("RestoringThreadLocals"))
+                .limit(1)
+                .anyMatch(first -> first instanceof Future || isBlockingSubscriber(first));
+    }
+
+    private static boolean isBlockingSubscriber(CoreSubscriber<?> subscriber) {
+        return subscriber.getClass().getName().startsWith("reactor.core.publisher.Blocking");
     }
 
     /** Returns whether the operators end in a {@code subscribe()} or {@code toFuture()} of their own. */
