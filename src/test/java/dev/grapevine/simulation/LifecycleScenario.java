@@ -132,10 +132,10 @@ final class LifecycleScenario {
             members.forEach(LifecycleMember::endRequests);
             await("the end of the fault", () -> members.stream()
                     .noneMatch(member -> member.isRunning() && (member.isStopping() || ledger.isFaulty(member.index))));
-            while (load == Load.LEASES
+            while (load != Load.TOPICS
                     && witness.isRunning()
                     && members.stream().filter(LifecycleMember::isRunning).count() < 2) {
-                addReady(); // a minority adopts the jobs of a lost member only after 5 minutes
+                addReady(); // a minority, or the last copy, runs the jobs of a lost member only after 5 minutes
             }
             ledger.audit();
             checkInterruptedJob(subject);
@@ -281,6 +281,7 @@ final class LifecycleScenario {
         subject.longJobs(witness.node)
                 .work(job -> Mono.fromRunnable(attempts::incrementAndGet))
                 .subscribe();
+        addReady(); // so that the witness does not hold the last copy after the crash
         cluster.advance(Duration.ofSeconds(1));
         next.kill();
         if (!cluster.runUntil(() -> attempts.get() == 2, Duration.ofSeconds(29))) {
