@@ -18,7 +18,7 @@ import reactor.util.context.ContextView;
 /**
  * Holds one transaction's evictions, events and jobs until it ends, and then applies them in that order. Thread-safe.
  *
- * <p>A rollback, also one to a savepoint, withdraws events and jobs. Evictions are told of it instead, since the local
+ * <p>A rollback, also one to a savepoint, withdraws events and jobs. Evictions are notified instead, since the local
  * cache has changed already.
  */
 @NullMarked
