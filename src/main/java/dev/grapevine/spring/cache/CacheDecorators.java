@@ -55,6 +55,11 @@ final class CacheDecorators {
         return decorator;
     }
 
+    /** Returns whether a key is absent, if the cache can tell without counting a miss. A subclass may alter keys. */
+    static boolean isKnownMiss(Cache cache, Object key) {
+        return cache.getClass().getName().equals(CAFFEINE) && !CaffeineFacade.contains(cache, key);
+    }
+
     private static boolean isTransactionAware(Cache cache) {
         return cache.getClass().getName().equals(TRANSACTION_AWARE);
     }

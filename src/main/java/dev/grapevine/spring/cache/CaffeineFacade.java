@@ -34,6 +34,10 @@ final class CaffeineFacade extends CaffeineCache implements CacheDecorators.Faca
         }
     }
 
+    static boolean contains(Cache cache, Object key) {
+        return ((CaffeineCache) cache).getNativeCache().asMap().containsKey(key);
+    }
+
     @Override
     public SharedCacheDecorator decorator() {
         return decorator;

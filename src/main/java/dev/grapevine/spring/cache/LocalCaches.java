@@ -41,7 +41,7 @@ final class LocalCaches {
     private final Set<Cache> transients = Collections.newSetFromMap(new WeakHashMap<>());
 
     private final ThreadLocal<Boolean> writing = new ThreadLocal<>();
-    private final BlockingLoads loads = new BlockingLoads();
+    private final SyncLoads loads = new SyncLoads();
     private @Nullable Long scannedAt;
 
     LocalCaches(String name, SpringKeys keys, LongSupplier clock) {
@@ -84,7 +84,7 @@ final class LocalCaches {
         }
     }
 
-    BlockingLoads loads() {
+    SyncLoads loads() {
         return loads;
     }
 
@@ -105,9 +105,8 @@ final class LocalCaches {
     }
 
     void evictExcept(@Nullable Object nativeCache, Object key) {
-        write(() -> all().stream()
-                .filter(cache -> !isNativeOf(cache, nativeCache) && !loads.isLoading(cache, key))
-                .forEach(cache -> cache.evict(key)));
+        write(() ->
+                all().stream().filter(cache -> !isNativeOf(cache, nativeCache)).forEach(cache -> cache.evict(key)));
     }
 
     @SuppressWarnings("ReferenceEquality") // a native cache may be a Map, which equals any with the same entries

@@ -3,6 +3,7 @@ package dev.grapevine.spring.cache;
 import dev.grapevine.cache.SharedCache.Load;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -11,6 +12,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
+import org.springframework.cache.support.SimpleValueWrapper;
 
 /** Decorates a cache so that its evictions reach all instances, and loads that an eviction overtook are not stored. */
 class SharedCacheDecorator implements Cache {
@@ -76,7 +78,7 @@ class SharedCacheDecorator implements Cache {
             return read.get();
         }
         Load<Object> load = named.shared().beginLoad();
-        T found = read.get();
+        T found = named.local().loads().read(target, key, read);
         if (found != null && LOADS_ON_READ.get(target.getNativeCache().getClass())) {
             named.learn(key);
             discardIfStale(key, load);
@@ -86,25 +88,70 @@ class SharedCacheDecorator implements Cache {
     }
 
     @Override
+    @SuppressWarnings("unchecked") // as in Spring's own caches
     public <T> @Nullable T get(Object key, Callable<T> loader) {
-        if (!named.isRegistered()) {
-            return target.get(key, loader);
+        return named.isRegistered()
+                ? (T) named.local()
+                        .loads()
+                        .get(target, key, new SyncCall(key, loader))
+                        .get()
+                : target.get(key, loader);
+    }
+
+    private final class SyncCall implements SyncLoads.Call {
+        private final Object key;
+        private final Callable<?> loader;
+
+        SyncCall(Object key, Callable<?> loader) {
+            this.key = key;
+            this.loader = loader;
         }
-        AtomicReference<Load<Object>> load = new AtomicReference<>();
-        BlockingLoads loads = named.local().loads();
-        loads.awaitStale(target, key);
-        try {
-            return target.get(key, () -> {
-                Load<Object> began = beginLoad(key);
-                load.set(began);
-                loads.begin(target, key, began);
-                return loader.call();
-            });
-        } finally {
-            Load<Object> began = load.get();
-            if (began != null) {
-                loads.end(key, began, () -> discardIfStale(key, began));
+
+        @Override
+        public @Nullable ValueWrapper find() {
+            if (CacheDecorators.isKnownMiss(target, key)) {
+                return null;
+            } else if (!LOADS_ON_READ.get(target.getNativeCache().getClass())) {
+                return target.get(key);
             }
+            AtomicBoolean isMiss = new AtomicBoolean();
+            try { // the only read that bypasses the cache's own loader
+                return store(() -> {
+                    isMiss.set(true);
+                    throw new CancellationException();
+                });
+            } catch (RuntimeException failure) {
+                if (isMiss.get()) {
+                    return null;
+                }
+                throw failure;
+            }
+        }
+
+        @Override
+        public Load<Object> begin() {
+            return beginLoad(key);
+        }
+
+        @Override
+        public Supplier<ValueWrapper> load() {
+            try {
+                Object value = loader.call();
+                return () -> store(() -> value);
+            } catch (Exception failure) { // the cache counts and wraps it
+                return () -> store(() -> {
+                    throw failure;
+                });
+            }
+        }
+
+        private ValueWrapper store(Callable<Object> result) {
+            return new SimpleValueWrapper(target.get(key, result));
+        }
+
+        @Override
+        public void discardIfStale(Load<Object> load) {
+            SharedCacheDecorator.this.discardIfStale(key, load);
         }
     }
 

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.boot.ApplicationRunner;
@@ -149,11 +150,13 @@ class LoadsInFlightTest {
         assertThat(method.find.apply(there, Mono.just(-1)).block(SOON)).isEqualTo(200);
     }
 
-    @Test
-    void aSlowSyncLoadDelaysNoEvictionAndIsNotSharedWithALaterReader() {
+    /** "tfB" has the hash code of "tea". */
+    @ParameterizedTest
+    @CsvSource({"rice, false", "tfB, false", "tfB, true"})
+    void aSlowSyncLoadDelaysNoEvictionAndIsNotSharedWithALaterReader(String other, boolean allEntries) {
         CompletableFuture<Integer> old = new CompletableFuture<>();
         CompletableFuture<Void> loading = new CompletableFuture<>();
-        there.blockingSync("rice", Mono.just(1));
+        there.blockingSync(other, Mono.just(1));
         CompletableFuture<Integer> slow = Method.BLOCKING_SYNC
                 .find
                 .apply(there, Mono.fromFuture(old).doOnSubscribe(started -> loading.complete(null)))
@@ -162,8 +165,8 @@ class LoadsInFlightTest {
             assertThat(loading).succeedsWithin(SOON);
 
             applications.delivered(() -> here.evict("tea"));
-            applications.delivered(() -> here.evict("rice"));
-            assertThat(there.blockingSync("rice", Mono.just(2))).isEqualTo(2);
+            applications.delivered(allEntries ? here::evictAll : () -> here.evict(other));
+            assertThat(there.blockingSync(other, Mono.just(2))).isEqualTo(2);
             FutureTask<Integer> later = new FutureTask<>(() -> there.blockingSync("tea", Mono.just(200)));
             Thread reader = new Thread(later);
             reader.start();
