@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -88,7 +91,7 @@ class UpdateIsolationTest extends LoopbackNodes {
 
         map.update("a", value -> {
                     nested.set(map.update("a", this::add).toFuture());
-                    return "outer";
+                    return join(Mono.just("outer").delayElement(Duration.ofMillis(50)));
                 })
                 .block(PATIENCE);
 
@@ -108,6 +111,44 @@ class UpdateIsolationTest extends LoopbackNodes {
             }
         }
         assertThat(map.size()).isZero();
+    }
+
+    @Test
+    void waitingForAnUpdateOfItsOwnKeyThroughAFutureOrAnotherThreadFails() {
+        List<Supplier<String>> waits = List.of(
+                () -> join(map.update("a", this::add)),
+                () -> join(map.update("a", this::add).map(String::trim).timeout(PATIENCE)),
+                () -> join(other.update("b", value -> join(map.update("a", this::add)))),
+                () -> map.update("a", this::add)
+                        .subscribeOn(Schedulers.boundedElastic())
+                        .block(PATIENCE));
+
+        for (Supplier<String> wait : waits) {
+            assertThat(map.update("a", value -> wait.get()).toFuture())
+                    .failsWithin(PATIENCE)
+                    .withThrowableThat()
+                    .withMessageContaining("Cannot wait for an update of map 'm'");
+        }
+        assertThat(map.update("a", this::add).block(PATIENCE)).isEqualTo("+");
+    }
+
+    @Test
+    void ofTwoFunctionsThatJoinUpdatesOfEachOthersKeysOneFailsWithoutEffect() {
+        Flux<String> results = Flux.merge(
+                crossing(map, "a", () -> join(map.update("b", this::add))).onErrorComplete(),
+                crossing(map, "b", () -> join(map.update("a", this::add))).onErrorComplete());
+
+        assertThat(results.collectList().block(PATIENCE)).containsExactly("+");
+        assertThat(map.get("a")).isEqualTo(map.get("b")).isEqualTo("+");
+    }
+
+    @Test
+    void functionsMayJoinUpdatesOfAnotherKeyThatIsBusy() {
+        Flux.range(0, 8)
+                .flatMap(key -> map.update("key" + key, value -> join(map.update("total", this::addSlowly))))
+                .blockLast(PATIENCE);
+
+        assertThat(map.get("total")).isEqualTo("+".repeat(8));
     }
 
     @Test
@@ -162,6 +203,16 @@ class UpdateIsolationTest extends LoopbackNodes {
                 .blockLast(PATIENCE);
 
         assertThat(runs).hasValue(4);
+    }
+
+    private static String join(Mono<String> call) {
+        return call.toFuture()
+                .orTimeout(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+    }
+
+    private String addSlowly(@Nullable String value) {
+        return join(Mono.just(add(value)).delayElement(Duration.ofMillis(10)));
     }
 
     private String add(@Nullable String value) {

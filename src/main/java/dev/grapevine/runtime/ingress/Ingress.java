@@ -85,6 +85,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
     private final AtomicLong bufferedBytes = new AtomicLong();
 
     private volatile @Nullable Stages stages;
+    private volatile @Nullable Scheduler timer;
     private volatile boolean closed;
     private volatile Mono<Void> joined = Mono.empty();
     private volatile Runnable earlyJoin = () -> {};
@@ -163,6 +164,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
 
     /** Releases the held writes when the sync ends, or fails them when it is overdue. */
     public Mono<Void> followInitialSync(Flux<Filling> progress, Scheduler timer) {
+        this.timer = timer;
         Duration limit =
                 SYNC_MARGIN.plusNanos(Durations.toNanos(settings.antiEntropy().readyTimeout(), Long.MAX_VALUE / 4));
         Mono<Filling> ready = progress.filter(Filling::isReady).next().doOnNext(ended -> syncGate.advance(State.READY));
@@ -244,6 +246,16 @@ public final class Ingress implements PublishIngress, WriteIngress {
     @Override
     public boolean isClosed() {
         return closed;
+    }
+
+    @Override
+    public Mono<Void> delay(Duration time) {
+        return Mono.justOrEmpty(timer)
+                .flatMap(clock -> Mono.delay(time, clock))
+                .switchIfEmpty(Mono.never())
+                .publishOn(environment.lifecycle())
+                .onErrorResume(RejectedExecutionException.class, stopped -> Mono.never())
+                .then();
     }
 
     @Override

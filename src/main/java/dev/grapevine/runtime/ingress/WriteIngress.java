@@ -2,6 +2,7 @@ package dev.grapevine.runtime.ingress;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.step.Input;
+import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +78,11 @@ public interface WriteIngress {
      * @return completes on an answer thread
      */
     Mono<Void> bound();
+
+    /** Completes after a delay, on a thread that update functions cannot occupy, or never if the node has stopped. */
+    default Mono<Void> delay(Duration time) {
+        return Mono.never();
+    }
 
     /**
      * Checks a write against the size limit, for callers that learn its size late.

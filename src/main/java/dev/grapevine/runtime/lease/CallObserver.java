@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.lease;
 
+import dev.grapevine.runtime.support.CallerInspector;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;

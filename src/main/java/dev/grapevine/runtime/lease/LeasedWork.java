@@ -3,6 +3,7 @@ package dev.grapevine.runtime.lease;
 import dev.grapevine.lease.Lease;
 import dev.grapevine.lease.LeaseHeldException;
 import dev.grapevine.lease.LeaseLostException;
+import dev.grapevine.runtime.support.CallerInspector;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;

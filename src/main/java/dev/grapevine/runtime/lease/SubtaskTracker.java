@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.lease;
 
+import dev.grapevine.runtime.support.CallerInspector;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

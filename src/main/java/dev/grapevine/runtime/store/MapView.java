@@ -495,8 +495,12 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     @Override
     public Mono<V> update(K key, Function<@Nullable V, @Nullable V> change) {
+        UpdateScope assembler = UpdateScope.current(); // its function may subscribe on another thread
         return visible(Mono.defer(() -> {
             Bytes encoded = encodeKey(key);
+            UpdateScope outer = UpdateScope.current() == null ? assembler : UpdateScope.current();
+            NestedUpdate nesting =
+                    outer == null ? null : new NestedUpdate(outer, name(), sequencer, encoded, store.ingress()::delay);
             Mono<Void> ready = Mono.defer(() -> {
                 joinEarly();
                 return afterSync(encoded, 0, true, Mono::empty);
@@ -505,8 +509,8 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             // The disk is awaited outside the queue, so that concurrent updates share a sync.
             return sequencer
                     .update(
-                            name(),
                             encoded,
+                            nesting,
                             scope -> store.ingress().bound().then(ready).then(attempts(key, encoded, scope, change)))
                     .singleOptional()
                     .flatMap(result -> store.ingress().synced(store.name()).then(Mono.justOrEmpty(result)));

@@ -9,6 +9,7 @@ import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.runtime.ingress.PendingWrite;
 import dev.grapevine.runtime.ingress.WriteIngress;
 import dev.grapevine.runtime.ingress.WriteScope;
+import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -83,6 +84,11 @@ record QuorumWriteGuard(WriteIngress delegate, QuorumView quorum) implements Wri
     @Override
     public Mono<Void> bound() {
         return delegate.bound();
+    }
+
+    @Override
+    public Mono<Void> delay(Duration time) {
+        return delegate.delay(time);
     }
 
     @Override

@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Mono;
@@ -66,12 +67,14 @@ final class WriteSequencer {
     }
 
     /** Runs an update like a bulk write, and after the other updates of its key. */
-    <V> Mono<V> update(String store, Bytes key, Function<UpdateScope, Mono<V>> call) {
-        UpdateScope scope = new UpdateScope(this, key);
+    <V> Mono<V> update(Bytes key, @Nullable NestedUpdate nesting, Function<UpdateScope, Mono<V>> call) {
+        UpdateScope scope = new UpdateScope(this, key, nesting);
         Lane shared = new Lane(this, key);
         // A function's next write must not wait for this update, which may be waiting for that function.
         List<Lane> lanes = UpdateScope.current() == null ? List.of(new Lane(caller(), key), shared) : List.of(shared);
-        return scope.guard(store, enqueue(lanes, key.length(), true, call.apply(scope)));
+        UnaryOperator<Mono<V>> queue = turn -> enqueue(lanes, key.length(), true, turn);
+        Mono<V> update = call.apply(scope);
+        return nesting == null ? queue.apply(update) : nesting.track(nesting.queue(update, queue, false));
     }
 
     /**
@@ -81,9 +84,12 @@ final class WriteSequencer {
      * @param resume completes on a thread that may run the function
      */
     <V> Mono<V> attempt(UpdateScope scope, Supplier<Mono<Void>> resume, Mono<V> attempt) {
-        return scope.hasWritten() || resultBytes.get() > MAX_RESULT_BYTES
-                ? enqueue(List.of(serial), 0, true, resume.get().then(attempt))
-                : attempt;
+        if (!scope.hasWritten() && resultBytes.get() <= MAX_RESULT_BYTES) {
+            return attempt;
+        }
+        UnaryOperator<Mono<V>> queue = turn -> enqueue(List.of(serial), 0, true, turn);
+        Mono<V> resumed = resume.get().then(attempt);
+        return scope.nesting == null ? queue.apply(resumed) : scope.nesting.queue(resumed, queue, true);
     }
 
     /** Counts the result of an update function while it is being written. */

@@ -177,7 +177,7 @@ class WriteSequencerTest {
 
     @Test
     void theKeysOfWaitingUpdatesCountAgainstTheLimit() {
-        sequencer.update("m", A, scope -> Mono.never()).subscribe();
+        sequencer.update(A, null, scope -> Mono.never()).subscribe();
         sequencer.write(A, (64 << 20) - A.length(), Mono.empty()).subscribe();
 
         StepVerifier.create(enqueue(Mono.empty()))
@@ -187,7 +187,7 @@ class WriteSequencerTest {
 
     @Test
     void attemptsTakeTurnsWhileTooManyResultsAreInFlight() {
-        UpdateScope scope = new UpdateScope(sequencer, A);
+        UpdateScope scope = new UpdateScope(sequencer, A, null);
         PublisherProbe<Void> held = PublisherProbe.empty();
         PublisherProbe<Void> later = PublisherProbe.empty();
         Disposable results = sequencer.track(17 << 20, Mono.never()).subscribe();
@@ -204,7 +204,7 @@ class WriteSequencerTest {
     }
 
     private <T> Mono<T> enqueue(Mono<T> call) {
-        return Mono.defer(() -> sequencer.<T>update("m", A, scope -> call));
+        return Mono.defer(() -> sequencer.<T>update(A, null, scope -> call));
     }
 
     private void assertAllEndInOrder(IntFunction<Mono<Integer>> call) {

@@ -1,4 +1,4 @@
-package dev.grapevine.runtime.lease;
+package dev.grapevine.runtime.support;
 
 import java.util.Objects;
 import java.util.Set;
@@ -11,29 +11,27 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Determines whether the code that is subscribing to a call waits for it. Reactor's context does not show that. */
-final class CallerInspector {
+public final class CallerInspector {
 
     private static final Set<String> PUBLISHERS = Set.of(Mono.class.getName(), Flux.class.getName());
-    private static final Set<Class<?>> DETACHED_SUBSCRIBERS =
-            Set.of(Mono.never().subscribe().getClass(), Flux.never().subscribe().getClass());
     private static final int MAX_OPERATORS = 1_000;
 
     private CallerInspector() {}
 
     /** Returns whether this thread is within {@code block()} or one of its variants. */
-    static boolean isBlocking() {
+    public static boolean isBlocking() {
         return StackWalker.getInstance()
                 .walk(frames -> frames.anyMatch(frame -> PUBLISHERS.contains(frame.getClassName())
                         && frame.getMethodName().startsWith("block")));
     }
 
     /** Returns whether the operators end in {@code block()} or one of its variants, on any thread. */
-    static boolean endsInBlock(CoreSubscriber<?> caller) {
+    public static boolean endsInBlock(CoreSubscriber<?> caller) {
         return isBlockingSubscriber(last(caller));
     }
 
     /** Returns whether the subscriber is that of {@code block()} or {@code toFuture()} itself, and no operator above it. */
-    static boolean isAwaited(CoreSubscriber<?> caller) {
+    public static boolean isAwaited(CoreSubscriber<?> caller) {
         return operators(caller)
                 .dropWhile(operator -> operator.getClass().getName().contains("RestoringThreadLocals"))
                 .limit(1)
@@ -45,13 +43,13 @@ final class CallerInspector {
     }
 
     /** Returns whether the operators end in a {@code subscribe()} or {@code toFuture()} of their own. */
-    static boolean isDetached(CoreSubscriber<?> caller) {
+    public static boolean isDetached(CoreSubscriber<?> caller) {
         CoreSubscriber<?> last = last(caller);
-        return last instanceof Future || DETACHED_SUBSCRIBERS.contains(last.getClass());
+        return last instanceof Future || last.getClass().getName().startsWith("reactor.core.publisher.Lambda");
     }
 
     /** Returns the subscriber of an operator, or null for any other object. */
-    static @Nullable CoreSubscriber<?> downstream(Object operator) {
+    public static @Nullable CoreSubscriber<?> downstream(Object operator) {
         return operator instanceof Scannable scannable
                         && scannable.scanUnsafe(Scannable.Attr.ACTUAL) instanceof CoreSubscriber<?> subscriber
                 ? subscriber
@@ -59,12 +57,13 @@ final class CallerInspector {
     }
 
     /** Returns the subscriber and those downstream of it. */
-    static Stream<CoreSubscriber<?>> operators(CoreSubscriber<?> caller) {
+    public static Stream<CoreSubscriber<?>> operators(CoreSubscriber<?> caller) {
         return Stream.<CoreSubscriber<?>>iterate(caller, Objects::nonNull, CallerInspector::downstream)
                 .limit(MAX_OPERATORS);
     }
 
-    private static CoreSubscriber<?> last(CoreSubscriber<?> caller) {
+    /** Returns the subscriber at the end of the operators. */
+    public static CoreSubscriber<?> last(CoreSubscriber<?> caller) {
         return operators(caller).reduce(caller, (earlier, later) -> later);
     }
 }

@@ -1,0 +1,151 @@
+package dev.grapevine.runtime.store;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.runtime.support.CallerInspector;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import reactor.core.CoreSubscriber;
+import reactor.core.publisher.Mono;
+
+/**
+ * An update that another update's function has started. It fails if that function waits for it in a deadlock.
+ *
+ * <p>A {@code block()} shows on the stack, and is checked immediately. A future may be joined later or never, and Reactor
+ * reports neither, so that is polled while the update is queued.
+ */
+@NullMarked
+final class NestedUpdate {
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
+    private static final Pattern WAITING_METHOD = Pattern.compile("reactor\\.core\\.publisher\\.(Mono|Flux)\\.block.*");
+
+    /** The wait-for graph: the unfinished updates that each running function may wait for. Guarded by itself. */
+    private static final Map<UpdateScope, Set<NestedUpdate>> GRAPH = new LinkedHashMap<>();
+
+    final UpdateScope outer;
+    private final String name;
+    private final WriteSequencer store;
+    private final Bytes key;
+    private final Function<Duration, Mono<Void>> timer;
+    private final boolean isBlocking;
+
+    /** The future or latch in which the operators end, unless the caller is known to be blocking. */
+    private volatile @Nullable Object result;
+
+    /** Must be called when the update is subscribed to. */
+    NestedUpdate(
+            UpdateScope outer, String name, WriteSequencer store, Bytes key, Function<Duration, Mono<Void>> timer) {
+        this.outer = outer;
+        this.name = name;
+        this.store = store;
+        this.key = key;
+        this.timer = timer;
+        this.isBlocking = outer.equals(UpdateScope.current()) && isCallerBlocking();
+    }
+
+    private static boolean isCallerBlocking() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.map(frame -> frame.getClassName() + "." + frame.getMethodName())
+                        .takeWhile(method -> !method.equals(UpdateScope.class.getName() + ".apply"))
+                        .anyMatch(WAITING_METHOD.asMatchPredicate()));
+    }
+
+    /** Returns whether the function is waiting for this update now. */
+    boolean isAwaited() {
+        Thread thread = outer.runner();
+        if (thread == null || isBlocking) {
+            return thread != null;
+        }
+        Object blocker = LockSupport.getBlocker(thread);
+        return blocker != null
+                && blocker.getClass().getNestHost().isInstance(result)
+                && !(result instanceof CompletableFuture<?> future && future.getNumberOfDependents() == 0);
+    }
+
+    /** Keeps this update in the graph while it runs. */
+    <V> Mono<V> track(Mono<V> update) {
+        return new Mono<>() {
+            @Override
+            public void subscribe(CoreSubscriber<? super V> caller) {
+                Mono.using(() -> begin(CallerInspector.last(caller)), begun -> update, NestedUpdate::end, true)
+                        .subscribe(caller);
+            }
+        };
+    }
+
+    private NestedUpdate begin(Object subscriber) {
+        if (!isBlocking && (subscriber instanceof CompletableFuture || subscriber instanceof CountDownLatch)) {
+            result = subscriber;
+        }
+        synchronized (GRAPH) {
+            if (isBlocking && waitsFor(outer, true, new HashSet<>())) {
+                throw deadlock();
+            } else if (isBlocking || result != null) {
+                GRAPH.computeIfAbsent(outer, scope -> new LinkedHashSet<>()).add(this);
+            }
+        }
+        return this;
+    }
+
+    private void end() {
+        synchronized (GRAPH) {
+            GRAPH.computeIfPresent(outer, (scope, nested) -> nested.remove(this) && nested.isEmpty() ? null : nested);
+        }
+    }
+
+    /**
+     * Queues a call of this update, and fails it without effect if its turn cannot come.
+     *
+     * @param isBehindAllKeys whether the queue also has the updates of the store's other keys
+     */
+    <V> Mono<V> queue(Mono<V> call, UnaryOperator<Mono<V>> queue, boolean isBehindAllKeys) {
+        AtomicBoolean isQueued = new AtomicBoolean(true);
+        Mono<V> failure = Mono.defer(() -> timer.apply(POLL_INTERVAL))
+                .then(Mono.<V>fromRunnable(() -> check(isQueued, isBehindAllKeys)))
+                .repeat(() -> isQueued.get() && outer.runner() != null)
+                .then(Mono.never());
+        return queue.apply(Mono.defer(() -> isQueued.getAndSet(false) ? call : Mono.never()))
+                .or(Mono.defer(() -> isQueued.get() && (isBlocking || result != null) ? failure : Mono.never()));
+    }
+
+    private void check(AtomicBoolean isQueued, boolean isBehindAllKeys) {
+        if (outer.runner() == null) {
+            end();
+        } else if (isQueued.get() && isAwaited()) {
+            synchronized (GRAPH) {
+                if (waitsFor(outer, isBehindAllKeys, new HashSet<>()) && isQueued.getAndSet(false)) {
+                    end(); // so that the others in the cycle go on
+                    throw deadlock();
+                }
+            }
+        }
+    }
+
+    /** Returns whether this update may be queued behind a function, or behind one that waits for it in turn. */
+    private boolean waitsFor(UpdateScope function, boolean anyKey, Set<UpdateScope> visited) {
+        Bytes lane = anyKey ? null : key;
+        return function.updates(store, lane)
+                || GRAPH.entrySet().stream()
+                        .filter(entry -> entry.getKey().updates(store, lane) && visited.add(entry.getKey()))
+                        .flatMap(entry -> entry.getValue().stream())
+                        .anyMatch(nested -> nested.isAwaited() && nested.waitsFor(function, anyKey, visited));
+    }
+
+    private IllegalStateException deadlock() {
+        return new IllegalStateException("Cannot wait for an update of map '" + name + "' inside an update"
+                + " that it may have to wait for. Chain the updates with then or flatMap instead");
+    }
+}
