@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
 /** A job that ends its process is kept from the last copy of the cluster's data. */
@@ -47,11 +48,7 @@ class CrashingJobTest {
         cluster.advance(SECOND.multipliedBy(4 * restartSeconds + 150));
 
         assertThat(crashed).hasSizeBetween(isSent ? 2 : 4, isSent ? 5 : 4);
-        assertThat(IntStream.range(0, members)).allSatisfy(member -> {
-            assertThat(cluster.node(member).map("carts", Codecs.utf8()).get("ada"))
-                    .isEqualTo("apples");
-            assertThat(jobs.queue(member).stats().dead()).isEqualTo(isSent ? 0 : 1);
-        });
+        assertDataSurvived(jobs, members, isSent ? 0 : 1);
     }
 
     /** A grace period of 10 s is the kill after a failed liveness probe, and one of 30 s lets the shutdown end. */
@@ -59,6 +56,34 @@ class CrashingJobTest {
     @CsvSource({"2, 30, 60, false", "2, 10, 15, false", "3, 30, 15, false", "3, 10, 60, false", "2, 30, 60, true"})
     void theDataSurvivesAJobThatShutsItsWorkersDown(int members, int grace, int restartSeconds, boolean isSent) {
         JobCluster jobs = new JobCluster(members);
+        List<Integer> ended = submitExitingJob(jobs, grace, restartSeconds, isSent);
+
+        List<String> lines = LogLines.of(
+                "dev.grapevine.runtime.call.JobReporter", () -> jobs.cluster.advance(Duration.ofMinutes(30)));
+        jobs.until(() -> IntStream.range(0, members)
+                .allMatch(member -> jobs.queue(member).workers().size() == members));
+
+        assertThat(ended).hasSizeBetween(isSent ? 2 : 7, isSent ? 5 : 3 * members + 6);
+        assertThat(lines.stream().anyMatch(line -> line.contains("its workers keep shutting down")))
+                .isEqualTo(!isSent);
+        assertDataSurvived(jobs, members, 0);
+    }
+
+    @Test
+    @Tag("full")
+    void aJobThatShutsItsWorkersDownForADayBecomesADeadLetter() {
+        JobCluster jobs = new JobCluster(2);
+        List<Integer> ended = submitExitingJob(jobs, 30, 60, false);
+
+        jobs.cluster.advance(Duration.ofHours(28));
+
+        assertThat(ended).hasSizeBetween(32, 35);
+        assertDataSurvived(jobs, 2, 1);
+        assertThat(jobs.await(jobs.queue(0).deadJobs().single()).error()).contains("shut down");
+    }
+
+    /** Returns the members that the job ends from now on. */
+    private static List<Integer> submitExitingJob(JobCluster jobs, int grace, int restartSeconds, boolean isSent) {
         SimulatedCluster cluster = jobs.cluster;
         List<Integer> ended = new ArrayList<>();
         jobs.await(cluster.node(0).map("carts", Codecs.utf8()).put("ada", "apples"));
@@ -77,17 +102,36 @@ class CrashingJobTest {
         (isSent ? jobs.queue(0).send("huge") : jobs.queue(1).enqueue("huge"))
                 .onErrorComplete()
                 .subscribe();
-        for (int before = -1; ended.size() > before && ended.size() < 30; ) {
-            before = ended.size();
-            cluster.advance(Duration.ofSeconds(150));
-        }
+        return ended;
+    }
 
-        assertThat(ended).hasSizeBetween(isSent ? 2 : 7, isSent ? 5 : 7 * members);
-        assertThat(IntStream.range(0, members)).allSatisfy(member -> {
-            assertThat(cluster.node(member).map("carts", Codecs.utf8()).get("ada"))
+    private static void assertDataSurvived(JobCluster jobs, int members, int deadLetters) {
+        for (int member = 0; member < members; member++) {
+            jobs.await(jobs.cluster.node(member).ready());
+            assertThat(jobs.cluster.node(member).map("carts", Codecs.utf8()).get("ada"))
                     .isEqualTo("apples");
-            assertThat(jobs.queue(member).stats().dead()).isEqualTo(isSent ? 0 : 1);
-        });
+            assertThat(jobs.queue(member).stats().dead()).isEqualTo(deadLetters);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void aLongJobCompletesAfterTwelveDeploysInQuickSuccession(int members) {
+        JobCluster jobs = new JobCluster(members);
+        jobs.work(Duration.ofMinutes(12), IntStream.range(0, members).toArray());
+        jobs.await(jobs.queue(0).enqueue("export"));
+
+        for (int deploy = 0; deploy < 12; deploy++) {
+            jobs.cluster.advance(Duration.ofMinutes(3));
+            for (int member = 0; member < members; member++) {
+                jobs.stop(member);
+                jobs.restart(member);
+                jobs.work(Duration.ofMinutes(12), member);
+            }
+        }
+        jobs.cluster.runUntil(() -> !jobs.done.isEmpty(), Duration.ofMinutes(90));
+
+        assertThat(jobs.done).containsExactly("export");
     }
 
     /** This looks like the deploy of a single member, but the job may have caused the shutdown. */

@@ -128,7 +128,9 @@ final class JobDispatcher {
         job.backlog.take(job);
         job.worker = worker;
         job.sentAt = step.now();
-        worker.hasSuspect |= job.isSuspect();
+        if (job.concurrency() != JobPolicy.UNLIMITED) {
+            worker.suspects.add(job);
+        }
         worker.health.sent(step.now());
         worker.callOpened(step.now());
         sessions.send(
@@ -193,7 +195,7 @@ final class JobDispatcher {
 
     private void takeBack(OpenJob job, Responder worker) {
         job.worker = null;
-        worker.hasSuspect &= !job.isSuspect();
+        worker.suspects.remove(job);
         worker.callClosed();
         dirty.add(job.backlog);
     }
@@ -271,7 +273,7 @@ final class JobDispatcher {
         JobPolicy policy = job.submit.policy();
         job.history = policy.after(job.history, job.history.attempts() + 1, cause, worker.origin());
         if (JobPolicy.isDeparture(cause)) {
-            job.history = job.history.with(job.history.departures().after(worker.origin(), step.wallMillis()));
+            job.history = job.history.with(job.history.departures().after(worker.origin(), step.wallMillis(), random));
         }
         long delay = policy.isStored() ? JobPolicy.NEVER : policy.delay(job.history, cause, random);
         if (job.isCancelled) {

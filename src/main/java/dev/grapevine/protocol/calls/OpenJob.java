@@ -62,14 +62,16 @@ final class OpenJob {
         return history.attempts() > 0 || history.crashes() > 0 || !undecodableOn.isEmpty();
     }
 
-    /** Returns whether it must not share a worker with other suspects. Stored ones are isolated by their owner. */
-    boolean isSuspect() {
-        return !submit.policy().isStored() && submit.policy().concurrency(history) == 1;
+    /** See {@link JobPolicy#concurrency}. A stored job has passed that check before its owner marked it as running. */
+    int concurrency() {
+        return submit.policy().isStored() || history.crashes() == 0
+                ? JobPolicy.UNLIMITED
+                : submit.policy().concurrency(history);
     }
 
     /** Returns a value that is equal for the jobs that suit the same workers. */
     Object route() {
-        return List.of(new TreeSet<>(history.failedWorkers()), undecodableOn, history.hasLostWorker(), isSuspect());
+        return List.of(new TreeSet<>(history.failedWorkers()), undecodableOn, history.hasLostWorker(), concurrency());
     }
 
     boolean hasAttemptsToSpare() {

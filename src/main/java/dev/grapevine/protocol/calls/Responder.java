@@ -3,6 +3,8 @@ package dev.grapevine.protocol.calls;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallName;
+import java.util.ArrayList;
+import java.util.List;
 
 /** A caller's view of one member's offer of a service or queue. */
 final class Responder {
@@ -22,8 +24,8 @@ final class Responder {
     /** Whether the worker has refused a job, and gets further ones only through grants. */
     boolean isFull;
 
-    /** Whether the worker runs a job that is suspected of crashing workers. */
-    boolean hasSuspect;
+    /** The worker's jobs that are suspected of crashing workers. */
+    final List<OpenJob> suspects = new ArrayList<>();
 
     final WorkerHealth health = new WorkerHealth();
 

@@ -2,6 +2,7 @@ package dev.grapevine.protocol.calls;
 
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.JobPolicy;
 import java.util.List;
 
 /** Decides whether a retry may go to a worker, or waits for a better one. */
@@ -27,7 +28,7 @@ final class RetryRouter {
     }
 
     boolean allows(OpenJob job, Responder worker) {
-        if (job.isSuspect() && worker.hasSuspect) {
+        if (!JobPolicy.mayStart(job, worker.suspects, OpenJob::concurrency)) {
             return false;
         }
         int penalty = penalty(job, worker);

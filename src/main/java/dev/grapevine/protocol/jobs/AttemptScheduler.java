@@ -6,6 +6,7 @@ import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.CallEvent.Cause;
+import dev.grapevine.protocol.step.JobPolicy;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -123,19 +124,19 @@ final class AttemptScheduler implements JobIndex.Listener {
     }
 
     private @Nullable JobEntry next() {
-        return index.candidates.next(entry -> hasCapacity(Objects.requireNonNull(entry.lane)), Integer.MAX_VALUE);
+        return index.candidates.next(this::hasCapacity, Integer.MAX_VALUE);
     }
 
     /** Suspects wait for a worker before they are marked as running. */
-    private boolean hasCapacity(JobLane lane) {
+    private boolean hasCapacity(JobEntry entry) {
+        JobLane lane = Objects.requireNonNull(entry.lane);
         if (!lane.hasSuspects()) {
             return lane.inFlight < WINDOW;
         }
         JobLane running = lane.owner.lanes.get(new JobLane.Key(lane.key.queue(), JobLane.RUNNING));
         return running == null
                 ? hasWorker.test(lane.key.queue().name)
-                : running.due.size() < -lane.key.group()
-                        && running.due.stream().allMatch(entry -> entry.concurrency() > 1);
+                : JobPolicy.mayStart(entry, running.due, JobEntry::concurrency);
     }
 
     private void start(JobEntry entry, JobLane lane) {

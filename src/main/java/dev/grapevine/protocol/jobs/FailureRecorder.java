@@ -29,7 +29,7 @@ final class FailureRecorder {
         record(entry, attempts, cause, null, "");
     }
 
-    void record(JobEntry entry, int attempts, Cause reported, @Nullable Origin worker, String error) {
+    void record(JobEntry entry, int attempts, Cause cause, @Nullable Origin worker, String error) {
         if (entry.isPlaceholder) {
             table.remove(entry);
             return;
@@ -37,19 +37,15 @@ final class FailureRecorder {
         JobState state = entry.state;
         JobPolicy policy = entry.decode().job().policy();
         long now = index.now().wallMillis();
-        Departures departures = JobPolicy.isDeparture(reported) && attempts > state.attempts()
-                ? state.departures().after(Objects.requireNonNullElse(worker, state.owner()), now)
+        Departures departures = JobPolicy.isDeparture(cause) && attempts > state.attempts()
+                ? state.departures().after(Objects.requireNonNullElse(worker, state.owner()), now, random)
                 : state.departures();
-        Cause cause =
-                departures.isExcessive() && !departures.equals(state.departures()) ? Cause.RESPONDER_LOST : reported;
         JobPolicy.History history = policy.after(entry.history().with(departures), attempts, cause, worker);
         long delay = policy.delay(history, cause, random);
         entry.failedWorkers = delay == JobPolicy.NEVER ? List.of() : history.failedWorkers();
         if (delay == JobPolicy.NEVER) {
-            String reason = cause == Cause.RESPONDER_LOST
-                    ? history.crashes() + " members in a row were lost while they ran the job; it may crash them"
-                    : error;
-            table.update(entry, state.after(history, JobState.Phase.DEAD, index.self, now, reason));
+            table.update(
+                    entry, state.after(history, JobState.Phase.DEAD, index.self, now, reason(history, cause, error)));
             out.gaveUp(new DeadEntry(entry));
             return;
         } else if (attempts > state.attempts()) {
@@ -57,6 +53,19 @@ final class FailureRecorder {
         }
         boolean keepsPlace = delay == 0 && history.failures() == state.failures();
         long dueAt = keepsPlace ? state.time() : now + delay / 1_000_000;
+        if (departures.isExcessive() && !departures.equals(state.departures())) {
+            dueAt = departures.resumeAt();
+            out.postponed(entry.queue.name.name(), JobFormat.idOf(entry.key), dueAt - now);
+        }
         table.update(entry, state.after(history, JobState.Phase.QUEUED, index.self, dueAt, ""));
+    }
+
+    private static String reason(JobPolicy.History history, Cause cause, String error) {
+        if (history.departures().isExhausted()) {
+            return "For about a day, every member that ran the job shut down; it may end them";
+        }
+        return cause == Cause.RESPONDER_LOST
+                ? history.crashes() + " members in a row were lost while they ran the job; it may crash them"
+                : error;
     }
 }

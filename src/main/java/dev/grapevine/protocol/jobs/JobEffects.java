@@ -37,6 +37,9 @@ public interface JobEffects {
     /** Reports an attempt that failed, which another one will follow. */
     void retried(String queue);
 
+    /** Reports a job that backs off because its workers keep shutting down. */
+    void postponed(String queue, String id, long millis);
+
     /** Reports a job that this member has given up. */
     void gaveUp(DeadEntry letter);
 

@@ -189,7 +189,7 @@ public final class JobFormat {
                 .putInt(state.failures())
                 .put((byte) state.crashes());
         if (put(out, error).hasRemaining()) {
-            out.put((byte) departures.count()).putLong(departures.lastAt());
+            out.put((byte) departures.count()).putLong(departures.resumeAt());
         }
         return Bytes.wrap(out.array());
     }

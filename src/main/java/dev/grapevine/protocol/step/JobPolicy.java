@@ -2,7 +2,9 @@ package dev.grapevine.protocol.step;
 
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.CallEvent.Cause;
+import java.util.Collection;
 import java.util.List;
+import java.util.function.ToIntFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,11 +56,6 @@ public record JobPolicy(int maxAttempts, long minBackoff, long maxBackoff, long 
         }
     }
 
-    /** Returns whether a queue has capacity for a job. An empty one takes a job of any size. */
-    public static boolean fits(long used, long size, long capacity) {
-        return used == 0 || used <= capacity - size;
-    }
-
     /** Returns the history after an attempt without success, with which {@code attempts} have ended. */
     public History after(History before, int attempts, Cause cause, @Nullable Origin worker) {
         int crashes = before.crashes + (cause == Cause.RESPONDER_LOST ? 1 : 0);
@@ -78,17 +75,18 @@ public record JobPolicy(int maxAttempts, long minBackoff, long maxBackoff, long 
     public long delay(History history, Cause cause, RandomGenerator random) {
         if (isStored && isInterruption(cause)) {
             int suspicion = cause == Cause.RESPONDER_LOST ? history.crashes : 0;
-            return suspicion >= MAX_CRASHES
-                    ? NEVER
-                    : suspicion < SUSPECT_CRASHES
-                            ? 0
-                            : jittered((double) CRASH_BACKOFF_NANOS * (suspicion - 1), random);
+            if (suspicion >= MAX_CRASHES || history.departures.isExhausted()) {
+                return NEVER;
+            }
+            return suspicion < SUSPECT_CRASHES
+                    ? 0
+                    : backoff(CRASH_BACKOFF_NANOS, Long.MAX_VALUE, suspicion - SUSPECT_CRASHES, random);
         } else if (cause == Cause.NOT_RETRYABLE || history.failures >= maxAttempts) {
             return NEVER;
         } else if (isInterruption(cause) && history.failures == 1) {
             return 0;
         }
-        return jittered(Math.min((double) maxBackoff, Math.scalb((double) minBackoff, history.failures - 1)), random);
+        return backoff(minBackoff, maxBackoff, history.failures - 1, random);
     }
 
     /** Returns how many jobs with such a history may run together: per owner if they are stored, otherwise per worker. */
@@ -97,6 +95,14 @@ public record JobPolicy(int maxAttempts, long minBackoff, long maxBackoff, long 
             return history.crashes >= Math.min(SUSPECT_CRASHES, maxAttempts - history.failures) ? 1 : UNLIMITED;
         }
         return history.crashes < SUSPECT_CRASHES ? UNLIMITED : history.crashes == SUSPECT_CRASHES ? SUSPECT_GROUP : 1;
+    }
+
+    /** Returns whether a job may start beside the running suspects, within its {@link #concurrency} and theirs. */
+    public static <J> boolean mayStart(J job, Collection<J> running, ToIntFunction<J> concurrency) {
+        int own = concurrency.applyAsInt(job);
+        return own == UNLIMITED
+                || (running.size() < own
+                        && running.stream().allMatch(other -> running.size() < concurrency.applyAsInt(other)));
     }
 
     /** Returns whether an attempt that has started ends so if its worker shuts down. */
@@ -108,7 +114,8 @@ public record JobPolicy(int maxAttempts, long minBackoff, long maxBackoff, long 
         return cause == Cause.RESPONDER_LOST || isDeparture(cause);
     }
 
-    private static long jittered(double nanos, RandomGenerator random) {
-        return (long) (nanos * (1 + random.nextDouble() / 4));
+    /** Returns an exponential backoff, plus up to a quarter of jitter. */
+    static long backoff(long min, long max, int doublings, RandomGenerator random) {
+        return (long) (Math.min((double) max, Math.scalb((double) min, doublings)) * (1 + random.nextDouble() / 4));
     }
 }

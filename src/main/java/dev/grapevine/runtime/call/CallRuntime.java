@@ -58,6 +58,7 @@ public final class CallRuntime {
     private final Map<String, QueueState<?>> queues = Collections.synchronizedMap(new LinkedHashMap<>());
     private final AtomicBoolean isActive = new AtomicBoolean();
     private final JobUsage usage;
+    private final QueueCapacity sentJobs = new QueueCapacity();
 
     /** Null until the node is bound. */
     private volatile @Nullable JobLoop jobs;
@@ -147,7 +148,7 @@ public final class CallRuntime {
         if (queues.size() >= MAX_QUEUES) {
             throw new IllegalStateException("Cannot open queue '" + name + "': a node has at most " + MAX_QUEUES);
         }
-        return new QueueState<>(context, new CallName(true, name), format);
+        return new QueueState<>(context, new CallName(true, name), format, sentJobs);
     }
 
     private void activate() {

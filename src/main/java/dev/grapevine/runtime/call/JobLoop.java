@@ -462,6 +462,11 @@ public final class JobLoop {
         }
 
         @Override
+        public void postponed(String queue, String id, long millis) {
+            reporter.postponed(queue, id, millis);
+        }
+
+        @Override
         public void gaveUp(DeadEntry letter) {
             reporter.gaveUp(letter);
         }

@@ -24,6 +24,7 @@ final class JobReporter {
     /** For the queues that this member has not opened. */
     private final LogThrottle deadLetters = new LogThrottle();
 
+    private final LogThrottle postponements = new LogThrottle();
     private boolean hasReportedUnreadable;
 
     JobReporter(CallContext context, Map<String, QueueState<?>> queues, LongSupplier wallMillis) {
@@ -54,6 +55,18 @@ final class JobReporter {
                     LogSanitizer.sanitize(letter.queue()),
                     letter.attempts(),
                     letter.error());
+        }
+    }
+
+    void postponed(String queue, String id, long millis) {
+        if (postponements.occurred(context.now()) > 0) {
+            log.warn(
+                    "{}: job {} of queue '{}' waits {} s, because its workers keep shutting down while they run it."
+                            + " Unless these are deploys, the job may be the cause; cancel(id) removes it",
+                    context.node().get(),
+                    LogSanitizer.sanitize(id),
+                    LogSanitizer.sanitize(queue),
+                    millis / 1_000);
         }
     }
 

@@ -2,7 +2,6 @@ package dev.grapevine.runtime.call;
 
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.jobs.JobCounts;
-import dev.grapevine.protocol.step.JobPolicy;
 import dev.grapevine.queue.BacklogFullException;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.runtime.ingress.StateBudget;
@@ -37,8 +36,8 @@ final class JobUsage {
     private final GrapevineObserver observer;
     private final Map<String, QueueStats> queues = new ConcurrentHashMap<>();
 
-    /** The bytes of the jobs that are on their way to the store, by queue. */
-    private final Map<String, Long> reserved = new ConcurrentHashMap<>();
+    /** The stored jobs, and those that are on their way to the store. */
+    private final QueueCapacity jobs = new QueueCapacity();
 
     /** The stored and reserved bytes of all queues. */
     private final AtomicLong total = new AtomicLong();
@@ -68,12 +67,8 @@ final class JobUsage {
     boolean fits(String queue, long size, long capacity, double share) {
         long excess = (long) (Math.max(0, share - 1) * budget.limit() / 4);
         return budget.fits(size - excess)
-                && JobPolicy.fits(used(queue), size, (long) (limit(capacity) * share))
+                && jobs.fits(queue, size, (long) (limit(capacity) * share))
                 && total.get() + size <= maxBytes * share;
-    }
-
-    private long used(String queue) {
-        return reserved.getOrDefault(queue, 0L) + of(queue).bytes();
     }
 
     /** One queue leaves a tenth of the total to the others. */
@@ -85,7 +80,7 @@ final class JobUsage {
         if (!budget.fits(size)) {
             return new BacklogFullException("Cannot enqueue a job in queue '" + queue + "': " + budget.refuse());
         }
-        long used = used(queue);
+        long used = jobs.used(queue);
         String full = "Queue '" + queue + "' is full" + circumstance + ". ";
         if ((double) used / limit(capacity) >= (double) total.get() / maxBytes) {
             String setting =
@@ -106,13 +101,9 @@ final class JobUsage {
                 + stats.dead() + " dead jobs";
     }
 
-    /** Counts bytes that are on their way to the store, or with a negative number that have arrived. */
+    /** Counts bytes against all limits, or with a negative number releases them. */
     void reserve(String queue, long bytes) {
-        add(bytes);
-        reserved.merge(queue, bytes, (before, added) -> before + added == 0 ? null : before + added);
-    }
-
-    private void add(long bytes) {
+        jobs.add(queue, bytes);
         total.addAndGet(bytes);
         budget.addJobs(bytes);
     }
@@ -130,7 +121,7 @@ final class JobUsage {
                 counts.bytes(),
                 since);
         QueueStats before = counts.bytes() == 0 ? queues.remove(counts.queue()) : queues.put(counts.queue(), stats);
-        add(counts.bytes() - (before == null ? 0 : before.bytes()));
+        reserve(counts.queue(), counts.bytes() - (before == null ? 0 : before.bytes()));
         unreported.put(counts.queue(), stats);
     }
 

@@ -2,7 +2,6 @@ package dev.grapevine.runtime.call;
 
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.jobs.DeadEntry;
-import dev.grapevine.protocol.step.JobPolicy;
 import dev.grapevine.queue.BacklogFullException;
 import dev.grapevine.queue.DeadLetter;
 import dev.grapevine.runtime.support.StoppedErrors;
@@ -29,14 +28,15 @@ final class QueueState<T> {
 
     private final CallContext context;
     private final AtomicLong jobs = new AtomicLong();
-    private final AtomicLong bytes = new AtomicLong();
+    private final QueueCapacity capacity;
     private final Runnable onChange = this::changed;
     final DeadLetterLog log;
 
     /** The sources of {@code sendAll}. Guarded by this object. */
     private final Set<JobSource<T>> sources = new LinkedHashSet<>();
 
-    QueueState(CallContext context, CallName name, String format) {
+    QueueState(CallContext context, CallName name, String format, QueueCapacity capacity) {
+        this.capacity = capacity;
         this.context = context;
         this.name = name;
         this.format = format;
@@ -50,7 +50,7 @@ final class QueueState<T> {
     }
 
     long bytes() {
-        return bytes.get();
+        return capacity.used(name.name());
     }
 
     /**
@@ -59,22 +59,18 @@ final class QueueState<T> {
      * @throws BacklogFullException if the job would exceed the limit, and is not the only one
      */
     void acquire(long size, long limit) {
-        long before;
-        do {
-            before = bytes.get();
-            if (!JobPolicy.fits(before, size, limit)) {
-                throw new BacklogFullException("The backlog of " + name + " is full: " + jobs.get()
-                        + " unfinished jobs take " + before + " of " + limit + " bytes"
-                        + (context.respondersOf(name).isEmpty() ? ", and the queue has no worker" : "")
-                        + ". Use sendAll, which waits for capacity, or QueueOptions.withBacklogBytes");
-            }
-        } while (!bytes.compareAndSet(before, before + size));
+        if (!capacity.tryAdd(name.name(), size, limit)) {
+            throw new BacklogFullException("The backlog of " + name + " is full: " + jobs.get()
+                    + " unfinished jobs take " + bytes() + " of " + limit + " bytes"
+                    + (context.respondersOf(name).isEmpty() ? ", and the queue has no worker" : "")
+                    + ". Use sendAll, which waits for capacity, or QueueOptions.withBacklogBytes");
+        }
         jobs.incrementAndGet();
     }
 
     void release(long size) {
         jobs.decrementAndGet();
-        bytes.addAndGet(-size);
+        capacity.add(name.name(), -size);
         reportAfterStep();
     }
 
@@ -83,7 +79,7 @@ final class QueueState<T> {
     }
 
     private void changed() {
-        context.observer().jobBacklogChanged(name.name(), jobs.get(), bytes.get());
+        context.observer().jobBacklogChanged(name.name(), jobs.get(), bytes());
         sources().forEach(JobSource::resume);
     }
 

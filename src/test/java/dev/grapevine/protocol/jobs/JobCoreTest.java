@@ -264,6 +264,9 @@ class JobCoreTest {
         public void retried(String queue) {}
 
         @Override
+        public void postponed(String queue, String id, long delay) {}
+
+        @Override
         public void gaveUp(DeadEntry letter) {}
 
         @Override

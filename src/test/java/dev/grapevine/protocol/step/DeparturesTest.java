@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class DeparturesTest {
@@ -14,23 +16,35 @@ class DeparturesTest {
     void aDeployCountsOnceHoweverManyWorkersOfTheJobItEnds() {
         Departures departures = Departures.NONE;
         for (int worker = 0; worker < 10; worker++) {
-            departures = departures.after(startedAt(3 + worker), (60 + worker) * MINUTE);
+            departures = departures.after(startedAt(3 + worker), (60 + worker) * MINUTE, () -> 0);
         }
 
         assertThat(departures).isEqualTo(new Departures(1, 60 * MINUTE));
     }
 
     @Test
-    void theFourthGenerationOfWorkersCountsAsACrash() {
-        Departures third = new Departures(3, 60 * MINUTE);
+    void fromTheFourthGenerationOfWorkersTheBackoffDoublesUpToAnHourForAboutADay() {
+        List<Long> seconds = new ArrayList<>();
+        Departures departures = Departures.NONE;
+        while (!departures.isExhausted()) {
+            long now = departures.resumeAt() + 2 * MINUTE;
+            departures = departures.after(startedAt(now / MINUTE), now, () -> 0);
+            seconds.add((departures.resumeAt() - now) / 1_000);
+        }
 
-        assertThat(third.isExcessive()).isFalse();
-        assertThat(third.after(startedAt(61), 62 * MINUTE).isExcessive()).isTrue();
+        assertThat(seconds).startsWith(0L, 0L, 0L, 30L, 60L, 120L, 240L, 480L, 960L, 1_920L);
+        assertThat(seconds.stream().skip(10)).hasSize(22).containsOnly(3_600L);
+    }
+
+    @Test
+    void aJobThatBacksOffDoesSoAfterEveryWorker() {
+        assertThat(new Departures(4, 60 * MINUTE).after(startedAt(1), 61 * MINUTE, () -> 0))
+                .isEqualTo(new Departures(5, 62 * MINUTE));
     }
 
     @Test
     void deploysThatAreFarApartDoNotAddUp() {
-        assertThat(new Departures(3, 60 * MINUTE).after(startedAt(61), 76 * MINUTE))
+        assertThat(new Departures(3, 60 * MINUTE).after(startedAt(61), 76 * MINUTE, () -> 0))
                 .isEqualTo(new Departures(1, 76 * MINUTE));
     }
 

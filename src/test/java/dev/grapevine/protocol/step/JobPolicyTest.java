@@ -42,6 +42,20 @@ class JobPolicyTest {
                 .containsExactly("0 s", "1 s", "0 s");
     }
 
+    @Test
+    void aSuspectStartsOnlyWithinItsOwnConcurrencyAndThatOfTheRunningSuspects() {
+        assertThat(mayStart(1)).isTrue();
+        assertThat(mayStart(2, 2)).isTrue();
+        assertThat(mayStart(JobPolicy.UNLIMITED, 1)).isTrue();
+        assertThat(mayStart(1, 2)).isFalse();
+        assertThat(mayStart(2, 1)).isFalse();
+        assertThat(mayStart(2, 2, 2)).isFalse();
+    }
+
+    private static boolean mayStart(int concurrency, Integer... running) {
+        return JobPolicy.mayStart(concurrency, List.of(running), Integer::intValue);
+    }
+
     /** Describes what follows each attempt, without jitter. */
     private static List<String> decisions(int maxAttempts, boolean isStored, Cause... causes) {
         JobPolicy policy = new JobPolicy(maxAttempts, SECOND, 5 * SECOND, SECOND, isStored);
