@@ -60,6 +60,11 @@ final class CacheDecorators {
         return cache.getClass().getName().equals(CAFFEINE) && !CaffeineFacade.contains(cache, key);
     }
 
+    /** Returns whether it is Caffeine in async mode, where an eviction drops a load in flight instead of waiting for it. */
+    static boolean loadsWithoutLock(Cache cache) {
+        return cache.getNativeCache().getClass().getName().startsWith("com.github.benmanes.caffeine.cache.LocalAsync");
+    }
+
     private static boolean isTransactionAware(Cache cache) {
         return cache.getClass().getName().equals(TRANSACTION_AWARE);
     }

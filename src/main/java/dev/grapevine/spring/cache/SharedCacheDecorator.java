@@ -90,12 +90,21 @@ class SharedCacheDecorator implements Cache {
     @Override
     @SuppressWarnings("unchecked") // as in Spring's own caches
     public <T> @Nullable T get(Object key, Callable<T> loader) {
-        return named.isRegistered()
-                ? (T) named.local()
-                        .loads()
-                        .get(target, key, new SyncCall(key, loader))
-                        .get()
-                : target.get(key, loader);
+        if (!named.isRegistered()) {
+            return target.get(key, loader);
+        } else if (!CacheDecorators.loadsWithoutLock(target)) {
+            return (T) named.local()
+                    .loads()
+                    .get(target, key, new SyncCall(key, loader))
+                    .get();
+        }
+        AtomicReference<Load<Object>> load = new AtomicReference<>();
+        T value = target.get(key, () -> {
+            load.set(beginLoad(key));
+            return loader.call();
+        });
+        discardIfStale(key, load.get());
+        return value;
     }
 
     private final class SyncCall implements SyncLoads.Call {
@@ -137,7 +146,10 @@ class SharedCacheDecorator implements Cache {
         public Supplier<ValueWrapper> load() {
             try {
                 Object value = loader.call();
-                return () -> store(() -> value);
+                return () -> {
+                    store(() -> value);
+                    return new SimpleValueWrapper(value);
+                };
             } catch (Exception failure) { // the cache counts and wraps it
                 return () -> store(() -> {
                     throw failure;

@@ -39,10 +39,10 @@ import org.springframework.context.annotation.Configuration;
 @Tag("real-time")
 class SyncLoadsTest {
 
-    static final List<String> CACHES = List.of("map", "caffeine", "async", "loading", "subclass");
+    static final List<String> CACHES = List.of("map", "caffeine", "loading", "subclass");
 
     private final ConfigurableApplicationContext context =
-            CachingApplications.start(App.class).run("--grapevine.caches=" + String.join(",", CACHES));
+            CachingApplications.start(App.class).run("--grapevine.caches=async," + String.join(",", CACHES));
 
     @AfterAll
     void stop() {
@@ -91,6 +91,35 @@ class SyncLoadsTest {
 
         assertThat(cache.<String>get("tea", () -> null)).isNull();
         assertThat(cache.<String>get("tea", () -> "repeated")).isNull();
+    }
+
+    @Test
+    void caffeineInAsyncModeSharesAFailureAndDoesNotWaitForAnEvictedLoad() {
+        Cache cache = cache("async");
+        CompletableFuture<String> source = new CompletableFuture<>();
+        List<Future<Object>> callers = List.of(waiting(cache, source::get), waiting(cache, () -> "repeated"));
+
+        cache.evict("tea");
+        assertThat(CompletableFuture.supplyAsync(() -> cache.get("tea", () -> "new")))
+                .succeedsWithin(SOON)
+                .isEqualTo("new");
+        source.completeExceptionally(new IOException("down"));
+
+        callers.forEach(result ->
+                assertThat(result).failsWithin(SOON).withThrowableThat().withRootCauseInstanceOf(IOException.class));
+    }
+
+    @Test
+    void aValueThatIsPutDuringALoadStaysWhileTheCallerGetsItsOwn() {
+        Cache cache = cache("caffeine");
+        CompletableFuture<String> source = new CompletableFuture<>();
+        Future<Object> caller = waiting(cache, source::get);
+
+        cache.put("tea", "put");
+        source.complete("loaded");
+
+        assertThat(caller).succeedsWithin(SOON).isEqualTo("loaded");
+        assertThat(cache.get("tea", String.class)).isEqualTo("put");
     }
 
     @Test
