@@ -90,7 +90,7 @@ class UpdateIsolationTest extends LoopbackNodes {
         AtomicReference<CompletableFuture<String>> nested = new AtomicReference<>();
 
         map.update("a", value -> {
-                    nested.set(map.update("a", this::add).toFuture());
+                    nested.set(map.update("a", this::add).toFuture().thenApply(String::trim));
                     return join(Mono.just("outer").delayElement(Duration.ofMillis(50)));
                 })
                 .block(PATIENCE);
@@ -114,10 +114,19 @@ class UpdateIsolationTest extends LoopbackNodes {
     }
 
     @Test
+    @Tag("ci")
     void waitingForAnUpdateOfItsOwnKeyThroughAFutureOrAnotherThreadFails() {
         List<Supplier<String>> waits = List.of(
                 () -> join(map.update("a", this::add)),
                 () -> join(map.update("a", this::add).map(String::trim).timeout(PATIENCE)),
+                () -> Mono.fromFuture(map.update("a", this::add).toFuture()).block(PATIENCE),
+                () -> map.update("a", this::add).share().block(PATIENCE),
+                () -> map.update("a", this::add)
+                        .timeout(PATIENCE)
+                        .flux()
+                        .toStream()
+                        .toList()
+                        .get(0),
                 () -> join(other.update("b", value -> join(map.update("a", this::add)))),
                 () -> map.update("a", this::add)
                         .subscribeOn(Schedulers.boundedElastic())
@@ -133,6 +142,7 @@ class UpdateIsolationTest extends LoopbackNodes {
     }
 
     @Test
+    @Tag("ci")
     void ofTwoFunctionsThatJoinUpdatesOfEachOthersKeysOneFailsWithoutEffect() {
         Flux<String> results = Flux.merge(
                 crossing(map, "a", () -> join(map.update("b", this::add))).onErrorComplete(),
@@ -143,6 +153,7 @@ class UpdateIsolationTest extends LoopbackNodes {
     }
 
     @Test
+    @Tag("ci")
     void functionsMayJoinUpdatesOfAnotherKeyThatIsBusy() {
         Flux.range(0, 8)
                 .flatMap(key -> map.update("key" + key, value -> join(map.update("total", this::addSlowly))))
@@ -189,6 +200,16 @@ class UpdateIsolationTest extends LoopbackNodes {
     }
 
     @Test
+    void anUpdateThatIsDetachedInsideABlockedChainRuns() {
+        Mono<String> chain =
+                Mono.just("outer").doOnNext(value -> map.update("a", this::add).subscribe());
+
+        map.update("a", value -> chain.block(PATIENCE)).block(PATIENCE);
+
+        assertThat(map.update("a", value -> value).block(PATIENCE)).isEqualTo("outer+");
+    }
+
+    @Test
     void functionsThatPutEachOthersKeysRunAtMostTwice() {
         CountDownLatch bothWritten = new CountDownLatch(2);
         AtomicInteger runs = new AtomicInteger();
@@ -212,7 +233,7 @@ class UpdateIsolationTest extends LoopbackNodes {
     }
 
     private String addSlowly(@Nullable String value) {
-        return join(Mono.just(add(value)).delayElement(Duration.ofMillis(10)));
+        return join(Mono.just(add(value)).delayElement(Duration.ofMillis(200)));
     }
 
     private String add(@Nullable String value) {

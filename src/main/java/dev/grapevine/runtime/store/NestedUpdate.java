@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.store;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.runtime.support.CallerInspector;
 import java.time.Duration;
 import java.util.HashSet;
@@ -9,7 +10,6 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
@@ -17,6 +17,8 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
 
@@ -24,13 +26,15 @@ import reactor.core.publisher.Mono;
  * An update that another update's function has started. It fails if that function waits for it in a deadlock.
  *
  * <p>A {@code block()} shows on the stack, and is checked immediately. A future may be joined later or never, and Reactor
- * reports neither, so that is polled while the update is queued.
+ * reports neither. So a queued update also fails if the function stays in one wait for a whole poll interval.
  */
 @NullMarked
 final class NestedUpdate {
 
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
-    private static final Pattern WAITING_METHOD = Pattern.compile("reactor\\.core\\.publisher\\.(Mono|Flux)\\.block.*");
+    private static final Logger log = LoggerFactory.getLogger(NestedUpdate.class);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+    private static final Pattern WAITING_METHOD =
+            Pattern.compile("reactor\\.core\\.publisher\\.(Mono|Flux|NextProcessor)\\.block.*");
 
     /** The wait-for graph: the unfinished updates that each running function may wait for. Guarded by itself. */
     private static final Map<UpdateScope, Set<NestedUpdate>> GRAPH = new LinkedHashMap<>();
@@ -40,12 +44,13 @@ final class NestedUpdate {
     private final WriteSequencer store;
     private final Bytes key;
     private final Function<Duration, Mono<Void>> timer;
-    private final boolean isBlocking;
+    private volatile boolean isBlocking;
 
-    /** The future or latch in which the operators end, unless the caller is known to be blocking. */
+    /** The subscriber in which the operators end, or null for a plain {@code subscribe()}. */
     private volatile @Nullable Object result;
 
-    /** Must be called when the update is subscribed to. */
+    private volatile @Nullable Object lastBlocker;
+
     NestedUpdate(
             UpdateScope outer, String name, WriteSequencer store, Bytes key, Function<Duration, Mono<Void>> timer) {
         this.outer = outer;
@@ -53,7 +58,6 @@ final class NestedUpdate {
         this.store = store;
         this.key = key;
         this.timer = timer;
-        this.isBlocking = outer.equals(UpdateScope.current()) && isCallerBlocking();
     }
 
     private static boolean isCallerBlocking() {
@@ -63,16 +67,17 @@ final class NestedUpdate {
                         .anyMatch(WAITING_METHOD.asMatchPredicate()));
     }
 
-    /** Returns whether the function is waiting for this update now. */
+    /** Returns whether the function may be waiting for this update now. */
     boolean isAwaited() {
+        return isBlocking ? outer.runner() != null : blocker() != null;
+    }
+
+    /** Returns what the function is parked on, unless nothing depends on this update. */
+    private @Nullable Object blocker() {
         Thread thread = outer.runner();
-        if (thread == null || isBlocking) {
-            return thread != null;
-        }
-        Object blocker = LockSupport.getBlocker(thread);
-        return blocker != null
-                && blocker.getClass().getNestHost().isInstance(result)
-                && !(result instanceof CompletableFuture<?> future && future.getNumberOfDependents() == 0);
+        boolean isUnused = result == null
+                || (result instanceof CompletableFuture<?> future && future.getNumberOfDependents() == 0);
+        return thread == null || isUnused ? null : LockSupport.getBlocker(thread);
     }
 
     /** Keeps this update in the graph while it runs. */
@@ -80,20 +85,21 @@ final class NestedUpdate {
         return new Mono<>() {
             @Override
             public void subscribe(CoreSubscriber<? super V> caller) {
-                Mono.using(() -> begin(CallerInspector.last(caller)), begun -> update, NestedUpdate::end, true)
+                Mono.using(() -> begin(caller), begun -> update, NestedUpdate::end, true)
                         .subscribe(caller);
             }
         };
     }
 
-    private NestedUpdate begin(Object subscriber) {
-        if (!isBlocking && (subscriber instanceof CompletableFuture || subscriber instanceof CountDownLatch)) {
-            result = subscriber;
-        }
+    private NestedUpdate begin(CoreSubscriber<?> caller) {
+        Object last = CallerInspector.last(caller);
+        boolean isDetached = CallerInspector.isDetached(caller);
+        result = isDetached && !(last instanceof CompletableFuture) ? null : last;
+        isBlocking = !isDetached && outer.equals(UpdateScope.current()) && isCallerBlocking();
         synchronized (GRAPH) {
             if (isBlocking && waitsFor(outer, true, new HashSet<>())) {
                 throw deadlock();
-            } else if (isBlocking || result != null) {
+            } else if (result != null) {
                 GRAPH.computeIfAbsent(outer, scope -> new LinkedHashSet<>()).add(this);
             }
         }
@@ -118,16 +124,21 @@ final class NestedUpdate {
                 .repeat(() -> isQueued.get() && outer.runner() != null)
                 .then(Mono.never());
         return queue.apply(Mono.defer(() -> isQueued.getAndSet(false) ? call : Mono.never()))
-                .or(Mono.defer(() -> isQueued.get() && (isBlocking || result != null) ? failure : Mono.never()));
+                .or(Mono.defer(() -> isQueued.get() && result != null ? failure : Mono.never()));
     }
 
     private void check(AtomicBoolean isQueued, boolean isBehindAllKeys) {
+        Object earlier = lastBlocker;
+        lastBlocker = blocker();
         if (outer.runner() == null) {
             end();
-        } else if (isQueued.get() && isAwaited()) {
+        } else if (isQueued.get() && earlier != null && earlier.equals(lastBlocker)) {
             synchronized (GRAPH) {
                 if (waitsFor(outer, isBehindAllKeys, new HashSet<>()) && isQueued.getAndSet(false)) {
                     end(); // so that the others in the cycle go on
+                    log.warn(
+                            "An update of map '{}' fails, because the update function that started it appears to wait for it in a deadlock",
+                            LogSanitizer.sanitize(name));
                     throw deadlock();
                 }
             }
