@@ -33,7 +33,7 @@ class PartialViewLogTest {
         cluster.awaitMembership(LIMIT);
         assertThat(lines("full mesh"))
                 .containsExactly("[INFO] simulated/node-0: switched to partial-view mode, because 3 other members"
-                        + " exceed maxPeers of 2. To keep a full mesh and its guarantees, raise maxPeers"
+                        + " exceed maxPeers of 2. To keep a full mesh, raise maxPeers"
                         + " (grapevine.max-peers) on all members");
 
         cluster.crash(3);

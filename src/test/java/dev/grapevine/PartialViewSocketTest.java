@@ -1,7 +1,6 @@
 package dev.grapevine;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.MembershipEvent;
@@ -77,10 +76,6 @@ class PartialViewSocketTest {
                 .findFirst()
                 .orElseThrow();
         distant.service().serve(request -> Mono.just("re: " + request.value())).block(PATIENCE);
-        // If the rumor misses the source, anti-entropy takes longer than a call waits for a responder.
-        Await.until(
-                "the source knows the responder",
-                () -> !source.service().responders().isEmpty());
         assertThat(source.service().request("before").block(PATIENCE)).isEqualTo("re: before");
 
         List<String> runs = new CopyOnWriteArrayList<>();
@@ -114,9 +109,8 @@ class PartialViewSocketTest {
         Node source = nodes.get(1);
         sendThroughRelays(source);
         source.map().put("0", "0", Replicas.to(2), PATIENCE).block(PATIENCE);
-        assertThatThrownBy(() ->
-                        source.map().put("0", "0", Replicas.all(), PATIENCE).block(PATIENCE))
-                .hasMessageContaining("partial-view mode");
+        source.map().put("first", "confirmed", Replicas.all(), PATIENCE).block(PATIENCE);
+        assertThat(nodes).allSatisfy(node -> assertThat(node.map().get("first")).isEqualTo("confirmed"));
 
         while (nodes.size() > MAX_PEERS + 1) {
             send(source);

@@ -45,6 +45,7 @@ import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
 import dev.grapevine.protocol.stores.Census;
 import dev.grapevine.protocol.topics.DisseminationCore;
+import dev.grapevine.protocol.topics.backpressure.RemoteSubscribers;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -76,7 +77,7 @@ public final class NodeCore {
     private final DisseminationCore topics;
     private final AntiEntropyCore stores;
     private final CallCore calls;
-    private final ResponderIndex responders;
+    private final MemberIndexes indexes;
     private final LinkMonitor links;
     private final RelayRouter relays;
     private final StoreRumors rumors;
@@ -133,8 +134,10 @@ public final class NodeCore {
         this.stores = new AntiEntropyCore(self.origin(), lifecycle, settings.antiEntropy(), random, now, capabilities);
         overlay.deployment().setStartingCheck(stores::lacksReadyPeer);
         stores.setSlowCheck(links::isDoubtful);
-        stores.setHealthCheck(links::isPrompt);
+        stores.setHealthCheck(peer -> links.isPrompt(peer) || isDialledOnDemand(peer));
+        stores.linkDemand().setLimit(overlay::maxLinks);
         topics.setLinkChecks(links::isSkipped, links::mayCatchUp);
+        topics.setDialer(new CreditDialer());
         topics.setJoiningCheck(this::mayLackMembers);
         this.rumors =
                 new StoreRumors(settings.rumors(), stores, () -> swim.present().size(), random, now);
@@ -143,8 +146,13 @@ public final class NodeCore {
         this.calls = new CallCore(
                 self, settings.dissemination().maxPayloadBytes(), new CallsClusterView(), random, this::reachOrEmit);
         this.relays = new RelayRouter(self, linked, links, topics, new RouteListener(), capabilities);
-        this.responders = new ResponderIndex(self.origin(), stores, calls);
+        this.indexes = new MemberIndexes(self.origin(), stores, calls, topics, now);
         this.tuner = new GossipTuner(settings, swim, rumors, topics, now);
+    }
+
+    /** Sets the transport's limit, which bounds the links that are opened on demand. */
+    public void setMaxConnections(int limit) {
+        overlay.configureDemand(limit, peer -> capabilities.supports(peer, Capability.KEPT_LINKS));
     }
 
     /**
@@ -160,6 +168,9 @@ public final class NodeCore {
         links.begin(now.nanos());
         calls.begin(now);
         if (input instanceof Input.Calls batch) {
+            if (overlay.isPartial()) {
+                indexes.readResponders(true); // a first call must not take the neighbours for all responders
+            }
             calls.apply(batch.commands());
         } else if (input instanceof Input.OfLink event) {
             onLink(event, now);
@@ -175,6 +186,9 @@ public final class NodeCore {
             throw unhandled(input);
         }
         overlay.settle(now, out);
+        if (!(input instanceof Input.Received)) { // each answer of a large quorum would otherwise visit all links
+            overlay.demand(stores.linkDemand().take(), now, out);
+        }
         calls.settle();
         topics.partial(overlay.isPartial(), now, out);
         notifyNeighbours(now);
@@ -264,10 +278,10 @@ public final class NodeCore {
             topics.endPublishing(now, out);
             departure.begin(target, handOver.maxNanos(), now);
         } else if (input instanceof Input.Confirm wanted) {
-            stores.confirm(wanted, swim.present().keySet(), overlay.isPartial(), now, out);
+            stores.confirm(wanted, swim.present().keySet(), now, out);
         } else if (input instanceof Input.ConfirmedWrite confirmed) {
             Runnable write = () -> update(confirmed.update(), latest);
-            stores.confirm(confirmed, write, swim.present().keySet(), overlay.isPartial(), now, out);
+            stores.confirm(confirmed, write, swim.present().keySet(), now, out);
         } else {
             throw unhandled(input);
         }
@@ -375,16 +389,27 @@ public final class NodeCore {
         relays.linkChanged(change, latest, out);
     }
 
-    /** Returns the number of other members without a healthy link; empty in partial-view mode, where most have none. */
+    /** Returns the number of other members that cannot have a healthy link; empty if a majority needs too many links. */
     public OptionalInt badLinks() {
-        if (overlay.isPartial()) {
-            return OptionalInt.empty();
-        }
         int count = 0;
         for (Origin member : swim.present().keySet()) {
-            count += member.equals(self) || links.state(member) == LinkState.HEALTHY ? 0 : 1;
+            count += member.equals(self) || links.state(member) == LinkState.HEALTHY || isDialledOnDemand(member)
+                    ? 0
+                    : 1;
         }
-        return OptionalInt.of(count);
+        int peers = swim.present().size() - 1;
+        if (peers <= overlay.maxLinks()) {
+            return OptionalInt.of(count);
+        }
+        return (peers + 1) / 2 <= overlay.maxLinks() ? OptionalInt.of(peers / 2) : OptionalInt.empty();
+    }
+
+    /** Returns whether a member lacks a link only because none has been needed. */
+    private boolean isDialledOnDemand(Origin member) {
+        return overlay.isPartial()
+                && !member.equals(self)
+                && !linked.contains(member)
+                && swim.status(member) == MemberStatus.ALIVE;
     }
 
     /** Returns the status of the link to each peer, given the bytes in its outboxes. */
@@ -467,9 +492,7 @@ public final class NodeCore {
         health.relayed(relays.tick(overlay.isPartial() ? Map.of() : swim.present(), now, out));
         stores.tick(now, out);
         stores.checkConfirmations(swim.present().keySet(), now, out);
-        if (!overlay.isPartial()) {
-            stores.pruneOrigins(swim.present().keySet(), now, out);
-        }
+        stores.pruneOrigins(swim.present().keySet(), now, out);
         health.diverged(stores.diverged());
         health.clocksAhead(stores.clocksAhead(now).stream()
                 .map(swim.present()::get)
@@ -481,7 +504,7 @@ public final class NodeCore {
         writeCensus(stores.updateCensus(now), now);
         reportAbsence();
         tuner.tick(linked.size(), now, out);
-        responders.tick(overlay.isPartial(), (store, writes) -> write(store, writes, now));
+        indexes.tick(overlay.isPartial(), (store, writes) -> write(store, writes, now), now, out);
         calls.tick();
     }
 
@@ -546,6 +569,7 @@ public final class NodeCore {
             overlay.departing(peer, out);
         }
         notifyNeighbours(now);
+        topics.dialled(peer, now, out);
         stores.greet(peer, now, out);
         stores.linkUp(peer, now, out);
         rumors.linkUp(peer);
@@ -742,6 +766,28 @@ public final class NodeCore {
     /** Visits each key of a store with its visible value, in key order. */
     public void forEachEntry(String store, BiConsumer<Bytes, Bytes> visitor) {
         stores.forEachEntry(store, visitor);
+    }
+
+    private final class CreditDialer implements RemoteSubscribers.Dialer {
+        @Override
+        public void demand(Origin member) {
+            overlay.demand(member, latest, out);
+        }
+
+        @Override
+        public int maxLinks() {
+            return overlay.maxLinks();
+        }
+
+        @Override
+        public int links() {
+            return linked.size();
+        }
+
+        @Override
+        public int members() {
+            return swim.present().size();
+        }
     }
 
     private final class RouteListener implements RelayRouter.Listener {

@@ -242,8 +242,8 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @param limit the timeout
      * @return a {@code Mono} that writes on subscription. It fails with {@link NotConfirmedException} on timeout, in
      *     which case the write stays in effect and still replicates. It also fails like {@link #put(Object, Object)},
-     *     and with {@link IllegalStateException} if the node is not bound yet, if a majority is requested without an
-     *     expected cluster size, or if a majority or all members are requested in partial-view mode
+     *     and with {@link IllegalStateException} if the node is not bound yet, or if a majority is requested without an
+     *     expected cluster size
      */
     default Mono<Void> put(K key, V value, Replicas replicas, Duration limit) {
         throw new UnsupportedOperationException(getClass().getName() + " does not support waiting for replicas");
@@ -281,8 +281,8 @@ public interface ReplicatedMap<K, V> extends Replicated {
      *
      * <p>The wait ends after about 250 ms, which is not an error. A member that has let it run out is not waited for
      * until it has caught up, or for 3 s, and neither is one whose link is not
-     * {@linkplain dev.grapevine.membership.LinkState#HEALTHY healthy}. In partial-view mode, only this member's
-     * neighbours are waited for. To fail instead, use {@link #put(Object, Object, Replicas, Duration)}.
+     * {@linkplain dev.grapevine.membership.LinkState#HEALTHY healthy}. In partial-view mode, the members are dialled
+     * first. To fail instead, use {@link #put(Object, Object, Replicas, Duration)}.
      *
      * @return a view of the same map, which keeps the other options of this one
      */

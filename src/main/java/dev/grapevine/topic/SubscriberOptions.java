@@ -113,7 +113,7 @@ public record SubscriberOptions(
      * {@link Topic#publishAll} requests less from its source and {@link Topic#publish} completes later.
      *
      * <p>Backpressure takes precedence over {@link #withBuffer}. It does not reach publishers of release 0.2.0, or
-     * remote publishers in partial-view mode; that is logged once. See {@code docs/guide/backpressure.md}.
+     * those that would need more links than {@code maxConnections}; that is logged once. See {@code docs/guide/backpressure.md}.
      *
      * @param stallTimeout how long the subscriber may take no message while publishers wait for it. After that they are
      *     released until it resumes, and what the node's backlog cannot hold meanwhile becomes a {@link Gap}

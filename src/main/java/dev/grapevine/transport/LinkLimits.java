@@ -93,4 +93,24 @@ public record LinkLimits(
     public static LinkLimits defaults() {
         return DEFAULT;
     }
+
+    /**
+     * Returns a copy with the given {@link #maxConnections()}.
+     *
+     * @param maxConnections the new limit
+     * @return the modified copy
+     */
+    public LinkLimits withMaxConnections(int maxConnections) {
+        return new LinkLimits(
+                maxFrameBytes,
+                maxBatchBytes,
+                framesInFlight,
+                maxBytesInFlight,
+                weights,
+                maxConnections,
+                maxHandshakes,
+                handshakeTimeout,
+                keepAliveInterval,
+                silenceTimeout);
+    }
 }

@@ -181,7 +181,7 @@ final class Registry {
                 .switchIfEmpty(Mono.error(() -> new VertxException("Node " + nodeId + " is not in the cluster", true)));
     }
 
-    /** Best effort: it fails if a member stalls, and in partial-view mode. */
+    /** Best effort: it fails if a member stalls. */
     private static Mono<Void> catchUp(Presence<?, ?> presence) {
         return presence.caughtUp(Replicas.all(), CATCH_UP_TIMEOUT).onErrorComplete();
     }

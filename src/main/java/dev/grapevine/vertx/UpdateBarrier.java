@@ -27,8 +27,7 @@ import reactor.core.publisher.Sinks;
 /**
  * Waits until the other Vert.x nodes route by this node's latest writes.
  *
- * <p>It uses requests, because a confirmed write neither waits for a peer's Vert.x cache nor reaches all members in
- * partial-view mode.
+ * <p>It uses requests, because a confirmed write does not wait for a peer's Vert.x cache.
  */
 final class UpdateBarrier {
 

@@ -33,6 +33,8 @@ final class OverlayWire {
             writeOrigins(out, reply.path(), OverlayFrame.MAX_STEPS, "path");
             writeOrigins(out, reply.sample(), OverlayFrame.MAX_SAMPLE, "sample");
             out.close(body);
+        } else if (frame instanceof OverlayFrame.Keep) {
+            out.close(out.open(FrameType.KEEP));
         } else {
             out.close(out.open(bare(frame)));
         }

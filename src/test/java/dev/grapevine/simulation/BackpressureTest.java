@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.LogLines;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.simulation.FlowScenario.Reader;
 import dev.grapevine.topic.Delivery;
@@ -303,22 +302,6 @@ class BackpressureTest {
         s.time(Mono.when(consume, s.topic(0).publishAll(burst(5_000, KIB))));
 
         assertThat(s.peakBacklogBytes).isLessThan(MIB / 2);
-    }
-
-    @Test
-    void partialViewModeFallsBackToTheBudgetAndLogsThatOnce() {
-        FlowScenario s = new FlowScenario(
-                members(16).settings(NodeSettings.DEFAULT.withOverlay(overlay -> overlay.withMaxPeers(12))));
-        s.pass(20);
-        Reader reader = s.read(s.topic(1).with(PACED), 10_000);
-
-        List<String> lines = LogLines.of("dev.grapevine.runtime.topic.TopicChannel", () -> {
-            s.time(s.topic(0).publishAll(burst(2_000, KIB)));
-            reader.assertAccountsFor(2_000);
-        });
-
-        assertThat(lines).singleElement().asString().contains("topic 't'", "partial-view mode");
-        assertThat(s.peakBacklogBytes).isLessThanOrEqualTo(MIB);
     }
 
     @Test

@@ -175,11 +175,7 @@ class ConfirmedWritesTest {
         large.awaitMembership(Duration.ofSeconds(30));
         large.advance(Duration.ofSeconds(5));
         End.of(large, map(large, 0).put("a", "1", Replicas.to(3), LIMIT)).isDoneWithin(Duration.ofMillis(5));
-        assertThat(End.of(large, map(large, 0).put("a", "1", Replicas.majority(), LIMIT))
-                        .how
-                        .get())
-                .isInstanceOfSatisfying(
-                        IllegalStateException.class, error -> assertThat(error).hasMessageContaining("full mesh"));
+        End.of(large, map(large, 0).put("a", "1", Replicas.majority(), LIMIT)).isDoneWithin(Duration.ofMillis(50));
     }
 
     @Test

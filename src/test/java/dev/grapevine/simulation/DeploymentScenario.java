@@ -32,6 +32,7 @@ final class DeploymentScenario {
 
     private final SimulationRandom random;
     private final int expected;
+    private final int maxMembers;
     private final boolean hasStorage;
     private final SimulatedCluster cluster;
     private final StateWorkload workload;
@@ -40,9 +41,10 @@ final class DeploymentScenario {
     /** The members that were stopped for good. Their directories are kept. */
     private final List<Integer> retired = new ArrayList<>();
 
-    DeploymentScenario(long seed) {
+    DeploymentScenario(long seed, OverlayMode mode) {
         this.random = SimulationRandom.derive(seed, "deployment");
-        this.expected = random.nextBoolean() ? 3 : random.nextInt(2, 6);
+        this.maxMembers = mode.members(MAX_MEMBERS);
+        this.expected = mode.members(random.nextBoolean() ? 3 : random.nextInt(2, 6));
         this.hasStorage = seed % 3 != 0;
         SimulatedClusterBuilder builder = SimulatedCluster.builder()
                 .members(expected)
@@ -54,6 +56,7 @@ final class DeploymentScenario {
         if (hasStorage) {
             builder.storage(seed % 3 == 1 ? SyncPolicy.ALWAYS : SyncPolicy.EVERY_SECOND);
         }
+        mode.apply(builder);
         this.cluster = OldCluster.startInSomeSeeds(builder, OldCluster.STATE_WORKLOAD);
         this.workload = new StateWorkload(cluster);
     }
@@ -62,7 +65,7 @@ final class DeploymentScenario {
         settle();
         workload.plan(Duration.ofSeconds(10), Duration.ofSeconds(1));
         for (int episode = 0; episode < EPISODES; episode++) {
-            scaleTo(random.nextInt(expected, 1 + (random.nextBoolean() ? expected + 1 : MAX_MEMBERS)));
+            scaleTo(random.nextInt(expected, 1 + (random.nextBoolean() ? expected + 1 : maxMembers)));
             settle();
             switch (random.nextInt(hasStorage ? 7 : 5)) {
                 case 0 -> rollingDeploy();

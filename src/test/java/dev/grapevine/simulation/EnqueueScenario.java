@@ -39,14 +39,14 @@ final class EnqueueScenario {
     private boolean isOutage;
     private boolean isFixed;
 
-    EnqueueScenario(long seed, boolean isGraceful, boolean usesSend) {
+    EnqueueScenario(long seed, boolean isGraceful, boolean usesSend, OverlayMode mode) {
         this.random = SimulationRandom.derive(seed, "jobs");
         this.ledger = new EnqueueLedger(isGraceful);
         this.isGraceful = isGraceful;
         this.usesSend = usesSend;
         this.hasStorage = random.nextBoolean();
         this.skew = Duration.ofSeconds(random.nextInt(8) == 0 ? 90 : random.nextInt(4));
-        int members = 2 + random.nextInt(3);
+        int members = mode.members(2 + random.nextInt(3));
         SimulatedClusterBuilder builder = SimulatedCluster.builder()
                 .members(members)
                 .seed(seed)
@@ -56,6 +56,7 @@ final class EnqueueScenario {
         if (random.nextInt(4) == 0) {
             builder.expectedMembers(members);
         }
+        mode.apply(builder);
         this.cluster = OldCluster.startInSomeSeeds(hasStorage ? builder.storage(SyncPolicy.EVERY_SECOND) : builder);
         cluster.onStart(
                 (index, node) -> queue(index).work(4, job -> work(index, job)).subscribe());

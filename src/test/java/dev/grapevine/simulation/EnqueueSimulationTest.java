@@ -7,6 +7,8 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @Tag("ci")
 class EnqueueSimulationTest {
@@ -31,6 +33,18 @@ class EnqueueSimulationTest {
         });
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"PARTIAL", "CROSSING"})
+    void jobsSurviveDeploysAndFaultsBeyondAFullMesh(OverlayMode mode) {
+        Seeds.run("EnqueueSimulationTest", 20, seed -> {
+            boolean isGraceful = seed % 4 < 2;
+            EnqueueLedger ledger = run(seed, isGraceful, false, mode);
+
+            assertThat(ledger.violations()).isEmpty();
+            assertThat(ledger.accepted()).isGreaterThanOrEqualTo(isGraceful ? ledger.size() : ledger.size() / 4);
+        });
+    }
+
     @Test
     void theLedgerFindsTheJobsThatSendLoses() {
         Stream<String> violations =
@@ -40,7 +54,11 @@ class EnqueueSimulationTest {
     }
 
     private static EnqueueLedger run(long seed, boolean isGraceful, boolean usesSend) {
-        EnqueueScenario scenario = new EnqueueScenario(seed, isGraceful, usesSend);
+        return run(seed, isGraceful, usesSend, OverlayMode.MESH);
+    }
+
+    private static EnqueueLedger run(long seed, boolean isGraceful, boolean usesSend, OverlayMode mode) {
+        EnqueueScenario scenario = new EnqueueScenario(seed, isGraceful, usesSend, mode);
         scenario.run();
         if (seed % 20 == 1) {
             scenario.awaitEmptyStore();

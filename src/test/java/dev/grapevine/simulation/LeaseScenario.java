@@ -40,10 +40,14 @@ final class LeaseScenario {
 
     /** With partitions and long pauses, only a majority keeps the promises. */
     LeaseScenario(long seed, Replicas rule, boolean hasPartitions) {
+        this(seed, rule, hasPartitions, OverlayMode.MESH);
+    }
+
+    LeaseScenario(long seed, Replicas rule, boolean hasPartitions, OverlayMode mode) {
         this.random = SimulationRandom.derive(seed, "leases");
         this.rule = rule;
         this.hasPartitions = hasPartitions;
-        int members = random.nextBoolean() ? 3 : random.nextInt(2, 6);
+        int members = mode.members(random.nextBoolean() ? 3 : random.nextInt(2, 6));
         SimulatedClusterBuilder builder = SimulatedCluster.builder()
                 .members(members)
                 .seed(seed)
@@ -52,12 +56,13 @@ final class LeaseScenario {
                 .clockSkew(seed % 3 == 0 ? Duration.ofMinutes(5) : Duration.ofSeconds(2))
                 .replay(Seeds.replay("LeaseSimulationTest", seed));
         if (rule.needsExpected()) {
-            builder.expectedMembers(hasPartitions ? Math.min(members, 3) : random.nextInt(1, members + 1));
+            builder.expectedMembers(
+                    hasPartitions ? Math.min(members, mode.members(3)) : random.nextInt(1, members + 1));
         }
         if (seed % 5 == 0) {
             builder.storage(SyncPolicy.EVERY_SECOND);
         }
-        this.cluster = OldCluster.startInSomeSeeds(builder);
+        this.cluster = OldCluster.startInSomeSeeds(mode.apply(builder));
         this.checker = new LeaseChecker(cluster::report);
     }
 

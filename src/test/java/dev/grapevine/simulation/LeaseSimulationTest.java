@@ -11,6 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @Tag("ci")
 class LeaseSimulationTest {
@@ -33,6 +35,18 @@ class LeaseSimulationTest {
     @Test
     void allKeepsThePromisesWithoutPartitions() {
         Seeds.run("LeaseSimulationTest", 100, seed -> new LeaseScenario(seed, Replicas.all(), false).run());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PARTIAL", "CROSSING"})
+    void aMajorityKeepsThePromisesBeyondAFullMesh(OverlayMode mode) {
+        Seeds.run("LeaseSimulationTest", 20, seed -> new LeaseScenario(seed, Replicas.majority(), true, mode).run());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PARTIAL", "CROSSING"})
+    void allKeepsThePromisesBeyondAFullMesh(OverlayMode mode) {
+        Seeds.run("LeaseSimulationTest", 10, seed -> new LeaseScenario(seed, Replicas.all(), false, mode).run());
     }
 
     @Test

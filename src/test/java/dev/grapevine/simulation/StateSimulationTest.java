@@ -14,6 +14,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Majority operations and emptied stores under start-up faults, clock skew, partitions, restarts and deploys. */
 class StateSimulationTest {
@@ -25,13 +27,27 @@ class StateSimulationTest {
     @Test
     @Tag("ci")
     void confirmedOperationsKeepTheirOrderAndEmptiedStoresStayEmpty() {
-        Seeds.run("StateSimulationTest", 100, seed -> new Scenario(seed).run());
+        Seeds.run("StateSimulationTest", 100, seed -> new Scenario(seed, OverlayMode.MESH).run());
     }
 
     @Test
     @Tag("ci")
     void majoritiesAndStoredStateHoldThroughSurgesAndStaleDirectories() {
-        Seeds.run("StateSimulationTest", 50, seed -> new DeploymentScenario(seed).run());
+        Seeds.run("StateSimulationTest", 50, seed -> new DeploymentScenario(seed, OverlayMode.MESH).run());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PARTIAL", "CROSSING"})
+    @Tag("ci")
+    void confirmedOperationsKeepTheirOrderBeyondAFullMesh(OverlayMode mode) {
+        Seeds.run("StateSimulationTest", 10, seed -> new Scenario(seed, mode).run());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PARTIAL", "CROSSING"})
+    @Tag("ci")
+    void majoritiesHoldThroughDeploysBeyondAFullMesh(OverlayMode mode) {
+        Seeds.run("StateSimulationTest", 10, seed -> new DeploymentScenario(seed, mode).run());
     }
 
     @Test
@@ -68,10 +84,10 @@ class StateSimulationTest {
         private final ClusterWorkload workload;
         private final List<Integer> shuffled = new ArrayList<>();
 
-        Scenario(long seed) {
+        Scenario(long seed, OverlayMode mode) {
             this.seed = seed;
             this.random = SimulationRandom.derive(seed, "scenario");
-            int members = random.nextInt(3, 6);
+            int members = mode.members(random.nextInt(3, 6));
             SimulatedClusterBuilder builder = SimulatedCluster.builder()
                     .members(members)
                     .expectedMembers(members)
@@ -80,7 +96,7 @@ class StateSimulationTest {
                     .latency(Duration.ofMillis(1), upTo(20))
                     .settings(random.nextBoolean() ? NodeSettings.DEFAULT : Tight.STORES)
                     .replay(Seeds.replay("StateSimulationTest", seed));
-            this.cluster = OldCluster.startInSomeSeeds(builder, OldCluster.STATE_WORKLOAD);
+            this.cluster = OldCluster.startInSomeSeeds(mode.apply(builder), OldCluster.STATE_WORKLOAD);
             this.workload = new ClusterWorkload(cluster);
             for (int node = 0; node < members; node++) {
                 shuffled.add(random.nextInt(node + 1), node);

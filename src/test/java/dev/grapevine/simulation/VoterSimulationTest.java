@@ -17,6 +17,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -30,7 +32,13 @@ class VoterSimulationTest {
 
     @Test
     void majorityReadsSeeEveryConfirmedWriteAndAHealedClusterHasAMajority() {
-        Seeds.run("VoterSimulationTest", 1_000, seed -> new Run(seed).play());
+        Seeds.run("VoterSimulationTest", 1_000, seed -> new Run(seed, OverlayMode.MESH).play());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PARTIAL", "CROSSING"})
+    void majorityReadsSeeEveryConfirmedWriteBeyondAFullMesh(OverlayMode mode) {
+        Seeds.run("VoterSimulationTest", 20, seed -> new Run(seed, mode).play());
     }
 
     private static final class Run {
@@ -43,15 +51,16 @@ class VoterSimulationTest {
         private List<Integer> larger = List.of();
         private int written;
 
-        Run(long seed) {
+        Run(long seed, OverlayMode mode) {
             random = new Random(new Random(seed).nextLong());
             hasStorage = random.nextBoolean();
             SimulatedClusterBuilder builder = SimulatedCluster.builder()
-                    .members(3 + random.nextInt(2))
-                    .expectedMembers(3)
+                    .members(mode.members(3) + random.nextInt(2))
+                    .expectedMembers(mode.members(3))
                     .seed(seed)
                     .latency(Duration.ofMillis(1), upTo(60))
                     .replay(Seeds.replay("VoterSimulationTest", seed));
+            mode.apply(builder);
             at = new CensusCluster(hasStorage ? builder.storage(SyncPolicy.ALWAYS) : builder);
             cluster = at.cluster;
         }

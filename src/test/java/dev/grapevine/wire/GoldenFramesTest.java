@@ -239,6 +239,7 @@ class GoldenFramesTest {
                 new Metadata(new MemberRumor.Alive(MEMBER, 300), MEMBER.metadata()),
                 new OverlayFrame.Neighbour(true),
                 new OverlayFrame.Release(),
+                new OverlayFrame.Keep(),
                 new OverlayFrame.Disconnect(),
                 new OverlayFrame.Join(),
                 new OverlayFrame.ForwardJoin(A, MEMBER.address(), 6),

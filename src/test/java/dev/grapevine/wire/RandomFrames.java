@@ -80,6 +80,7 @@ final class RandomFrames {
                 () -> new MembershipFrame.Metadata(new MemberRumor.Alive(member(), number()), member().metadata()),
                 () -> new OverlayFrame.Neighbour(random.nextBoolean()),
                 OverlayFrame.Release::new,
+                OverlayFrame.Keep::new,
                 OverlayFrame.Disconnect::new,
                 OverlayFrame.Join::new,
                 () -> new OverlayFrame.ForwardJoin(origin(), member().address(), random.nextInt(7)),

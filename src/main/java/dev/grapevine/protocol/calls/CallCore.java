@@ -16,7 +16,6 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
@@ -213,10 +212,15 @@ public final class CallCore {
         return executor.offers();
     }
 
-    /** Replaces the responders that are known without a session, in partial-view mode. */
-    public void indexed(Map<CallName, List<Origin>> responders) {
+    /** Adds or removes a responder that is known without a session, in partial-view mode. */
+    public void indexed(CallName name, Origin responder, boolean isAdded) {
         isTouched = true;
-        directory.indexed(responders);
+        directory.indexed(name, responder, isAdded);
+    }
+
+    /** Returns whether a request waits for a responder to become known. */
+    public boolean lacksResponder() {
+        return requests.lacksResponder();
     }
 
     /** Returns the nanoseconds until the next tick is needed; 0 while any timer is pending. */

@@ -54,7 +54,7 @@ final class Directory {
     private final Map<CallName, Entry> entries = new LinkedHashMap<>();
     private final Set<CallName> stale = new LinkedHashSet<>();
 
-    private Map<CallName, List<Origin>> index = Map.of();
+    private final Map<CallName, Set<Origin>> index = new LinkedHashMap<>();
     private boolean hasChanged;
 
     Directory(SessionTable sessions, ClusterView cluster, CallStep step, RandomGenerator random) {
@@ -124,10 +124,13 @@ final class Directory {
         });
     }
 
-    void indexed(Map<CallName, List<Origin>> replacement) {
-        stale.addAll(index.keySet());
-        stale.addAll(replacement.keySet());
-        index = replacement;
+    void indexed(CallName name, Origin responder, boolean isAdded) {
+        if (isAdded) {
+            index.computeIfAbsent(name, first -> new LinkedHashSet<>()).add(responder);
+        } else {
+            index.computeIfPresent(name, (same, all) -> all.remove(responder) && all.isEmpty() ? null : all);
+        }
+        stale.add(name);
     }
 
     /** Applies the pending changes, and returns whether there were any since the last time that this was asked. */
@@ -149,7 +152,7 @@ final class Directory {
     private void rebuild(CallName name) {
         Entry entry = entry(name);
         List<Member> members = new ArrayList<>();
-        for (Origin origin : index.getOrDefault(name, List.of())) {
+        for (Origin origin : index.getOrDefault(name, Set.of())) {
             Member member = cluster.present().get(origin);
             if (member != null && !sessions.isIntroduced(origin) && !isOffered(entry, origin)) {
                 members.add(member);

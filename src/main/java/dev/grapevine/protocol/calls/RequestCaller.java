@@ -101,6 +101,10 @@ final class RequestCaller {
         }
     }
 
+    boolean lacksResponder() {
+        return parked.stream().anyMatch(call -> candidates(call.request).isEmpty());
+    }
+
     void routeParked() {
         if (!parked.isEmpty()) {
             List<OpenRequest> waiting = List.copyOf(parked);

@@ -84,4 +84,10 @@ public sealed interface OverlayFrame extends Frame {
      * suspicion or redial. It extends HyParView, which has no links outside the active view.
      */
     record Release() implements OverlayFrame {}
+
+    /**
+     * Asks the receiver not to release the link within its idle timeout. It also shows a joiner that the cluster is in
+     * partial-view mode.
+     */
+    record Keep() implements OverlayFrame {}
 }

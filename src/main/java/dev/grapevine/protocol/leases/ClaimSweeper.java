@@ -17,7 +17,14 @@ record ClaimSweeper(ClaimTable table, LeaseAgenda agenda, Quorum rule) {
     private static final int REMOVALS_PER_STEP = 256;
 
     void schedule() {
-        agenda.timer().set(INTERVAL, this::sweep);
+        long confirmations = agenda.confirmations();
+        agenda.timer().set(INTERVAL, () -> {
+            if (agenda.partialViewSize > 0 && agenda.confirmations() == confirmations) {
+                schedule(); // it is left to a member that has the links
+            } else {
+                sweep();
+            }
+        });
     }
 
     private void sweep() {

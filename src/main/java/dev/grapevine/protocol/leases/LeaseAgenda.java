@@ -74,6 +74,9 @@ final class LeaseAgenda {
 
     Time now;
 
+    /** The size of the cluster in partial-view mode, where a confirmation dials its quorum; otherwise 0. */
+    int partialViewSize;
+
     private long lastTimer;
     private long lastConfirmation;
 
@@ -127,6 +130,11 @@ final class LeaseAgenda {
     void confirmNow(Quorum quorum, boolean reads, long timeout, Consumer<Outcome> caller) {
         confirmations.put(++lastConfirmation, caller);
         emit(new LeaseEffect.Confirm(lastConfirmation, quorum, reads, timeout));
+    }
+
+    /** Returns how many confirmations have been started. */
+    long confirmations() {
+        return lastConfirmation;
     }
 
     void confirmed(long id, Outcome outcome) {

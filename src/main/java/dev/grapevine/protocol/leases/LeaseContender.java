@@ -150,7 +150,9 @@ final class LeaseContender {
         freeToken = blocker == null ? freeToken : -1;
         long delay = blocker == null ? untilOwnTurn(rivals, now) : blocker.remaining(now);
         if (delay > 0) {
-            standInLine();
+            if (!isStandby()) {
+                standInLine();
+            }
             timer.set(Math.min(delay, terms.leaseTime()), this::advance);
         } else if (agenda.hasCapacity(terms.rule())) {
             claim(rivals);
@@ -160,6 +162,13 @@ final class LeaseContender {
         }
     }
 
+    /** Every member of a large cluster may wait to lead. Their tickets would cost each of them the traffic of all. */
+    private boolean isStandby() {
+        return agenda.partialViewSize > 0
+                && ticket == 0
+                && queue.keySet().stream().allMatch(request -> request.maxWait() == Request.INDEFINITELY);
+    }
+
     private long untilOwnTurn(Rivals rivals, long now) {
         if (freeToken != rivals.highestToken()) {
             freeToken = rivals.highestToken();
@@ -167,6 +176,7 @@ final class LeaseContender {
         }
         List<Entry> earlier = rivals.waitingBefore(ticket, table.self);
         long delay = ((Math.min(earlier.size(), 2) * TURN_NANOS) << Math.min(collisions, 3)) - (now - freeSince);
+        delay += isStandby() ? ContentionDelay.of(table.self, agenda.partialViewSize) : 0;
         if (delay <= 0) {
             earlier.forEach(table::passOver);
         }

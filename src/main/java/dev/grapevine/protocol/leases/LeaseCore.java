@@ -76,6 +76,11 @@ public final class LeaseCore {
         affected.forEach(LeaseContender::advance);
     }
 
+    /** Sets the size of the cluster in partial-view mode, or 0 in a full mesh. */
+    public void setPartialViewSize(int members) {
+        agenda.partialViewSize = members;
+    }
+
     /** Queues a request, which must be released even if it is refused. */
     public void acquire(Request request) {
         contenders

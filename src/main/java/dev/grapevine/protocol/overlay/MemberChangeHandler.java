@@ -4,7 +4,6 @@ import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
-import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class MemberChangeHandler {
 
+    /** How long members go on forwarding after a leave, because in a full mesh only its publisher repairs a stream. */
+    private static final long FORWARDING_NANOS = 10_000_000_000L;
+
     private final Origin self;
     private final int maxPeers;
     private final DialBackoff backoff;
@@ -23,6 +25,17 @@ final class MemberChangeHandler {
     private final DialTargets targets;
     private final LostMembers lost;
     private final PartialView view;
+
+    private @Nullable Long lastLeaveAt;
+
+    /** When the full mesh returns; null while the cluster is too large for it. */
+    private @Nullable Long meshAt;
+
+    /** When a peer last showed that it is in partial-view mode. */
+    private @Nullable Long peerPartialAt;
+
+    private boolean hasReturnedToMesh;
+    private boolean isFollowing;
 
     MemberChangeHandler(
             Origin self,
@@ -64,6 +77,39 @@ final class MemberChangeHandler {
         return present.size() <= maxPeers - maxPeers / 8;
     }
 
+    /** Returns whether a joiner could not tell from the size of the cluster that it is in partial-view mode. */
+    boolean isModeAmbiguous() {
+        return view.isActive() && present.size() <= maxPeers + maxPeers / 8 && !(isFollowing && isFewEnoughForMesh());
+    }
+
+    void peerIsPartial(long now) {
+        peerPartialAt = now;
+    }
+
+    boolean isReturningToMesh() {
+        return meshAt != null;
+    }
+
+    /** A joiner in a full mesh of its own would receive nothing, because it is in no view. */
+    private boolean mustFollowPeers(long now) {
+        return !hasReturnedToMesh
+                && !view.isLeaving()
+                && peerPartialAt != null
+                && now - peerPartialAt < FORWARDING_NANOS
+                && present.size() > maxPeers / 2;
+    }
+
+    /** Later leaves do not extend the wait: those members have returned to a full mesh, and serve all others directly. */
+    private boolean isMeshDue(long now) {
+        if (!isFewEnoughForMesh()) {
+            meshAt = null;
+            return false;
+        } else if (meshAt == null) {
+            meshAt = lastLeaveAt == null ? now : lastLeaveAt + FORWARDING_NANOS;
+        }
+        return now - meshAt >= 0 || view.isLeaving() || present.isEmpty();
+    }
+
     private void appeared(Member member, @Nullable Member before, long now) {
         if (before != null) {
             forget(before);
@@ -80,6 +126,7 @@ final class MemberChangeHandler {
         forget(member);
         view.gone(member.origin());
         if (status != MemberStatus.DEAD) {
+            lastLeaveAt = now;
             return;
         }
         lost.add(member.origin(), member.address(), now);
@@ -102,11 +149,13 @@ final class MemberChangeHandler {
     /** Ends a batch of membership changes, and switches the mode if the cluster size requires it. */
     void settle(long now, Effects out) {
         view.settle(now, out);
-        if (!view.isActive() && present.size() > maxPeers) {
-            out.add(new Effect.ModeChanged(true, present.size(), maxPeers));
+        if (!view.isActive() && (present.size() > maxPeers || mustFollowPeers(now))) {
+            isFollowing = isFewEnoughForMesh();
+            meshAt = isFollowing ? now + FORWARDING_NANOS : null;
             view.enter(now, out);
-        } else if (view.isActive() && isFewEnoughForMesh()) {
-            out.add(new Effect.ModeChanged(false, present.size(), maxPeers));
+        } else if (view.isActive() && isMeshDue(now)) {
+            meshAt = null;
+            hasReturnedToMesh = true;
             view.leave(out);
             for (Member member : present.all()) {
                 if (!links.isLinked(member.origin())) {

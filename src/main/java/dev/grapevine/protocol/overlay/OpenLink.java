@@ -3,6 +3,7 @@ package dev.grapevine.protocol.overlay;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
+import org.jspecify.annotations.Nullable;
 
 /** The overlay's state of an open link. */
 final class OpenLink {
@@ -12,6 +13,9 @@ final class OpenLink {
 
     /** The time of its last use. */
     long usedAt;
+
+    /** When either side last stated that its calls need it, or null. */
+    @Nullable Long keptAt;
 
     /** Whether either side has released it, so it is about to close. */
     boolean released;

@@ -44,6 +44,9 @@ public final class OverlayCore {
     /** Longest wait between dials of one address during the grace period. */
     private static final long GRACE_RETRY_NANOS = 500_000_000L;
 
+    /** The connections that links on demand leave to joiners, new neighbours and probes. */
+    private static final int RESERVED_CONNECTIONS = 8;
+
     private final Member self;
     private final DialBackoff backoff;
     private final JoinTracker joinTracker = new JoinTracker();
@@ -53,6 +56,7 @@ public final class OverlayCore {
     private final LostMembers lost;
     private final PartialView view;
     private final MemberChangeHandler memberChanges;
+    private final OnDemandLinks onDemand;
     private final DialQueue queue;
     private final DialOutcomeHandler outcomes;
     private final DeploymentGuard deployment;
@@ -95,6 +99,7 @@ public final class OverlayCore {
         this.view = new PartialView(self.origin(), lifecycle, settings, backoff, random, present, links, targets, lost);
         this.memberChanges = new MemberChangeHandler(
                 self.origin(), settings.maxPeers(), backoff, present, links, targets, lost, view);
+        this.onDemand = new OnDemandLinks(settings, present, links, targets, view, random);
         this.queue = new DialQueue(settings.maxDials(), targets, links, lost, view);
         this.outcomes =
                 new DialOutcomeHandler(settings.retryMax().toNanos(), backoff, present, links, targets, lost, view);
@@ -170,6 +175,7 @@ public final class OverlayCore {
         abandoned = new PeerSearch(
                 pending, last.incomplete(), last.cached(), last.inconclusive(), last.standalone(), last.refusals());
         seedsAwaited = false;
+        unsettled |= memberChanges.isReturningToMesh();
         view.end();
         targets.dropSeeds();
         joinTracker.left(out);
@@ -228,6 +234,9 @@ public final class OverlayCore {
         links.add(link);
         outcomes.succeeded(peer, dialled, now.nanos(), out);
         view.linkUp(link, now.nanos(), out);
+        if (dialled == null && memberChanges.isModeAmbiguous()) {
+            onDemand.keep(link, now.nanos(), out);
+        }
         step(now, out);
     }
 
@@ -260,7 +269,13 @@ public final class OverlayCore {
         if (link == null || link.released) {
             return; // a frame that crossed the release is obsolete
         }
-        if (frame instanceof OverlayFrame.Release) {
+        if (frame instanceof OverlayFrame.Keep) {
+            link.keptAt = now.nanos();
+            link.usedAt = now.nanos();
+            memberChanges.peerIsPartial(now.nanos());
+            unsettled |= !view.isActive();
+            return;
+        } else if (frame instanceof OverlayFrame.Release) {
             released(link, now.nanos(), out);
         } else if (dialling && !view.hasLeft()) {
             view.receive(link, frame, now.nanos(), out);
@@ -416,6 +431,31 @@ public final class OverlayCore {
         }
     }
 
+    /** Sets the transport's limit of connections, and which peers can be asked to keep a link. */
+    public void configureDemand(int maxConnections, Predicate<Origin> understandsKeep) {
+        view.maxLinks = Math.max(maxConnections / 2, maxConnections - RESERVED_CONNECTIONS);
+        onDemand.understandsKeep = understandsKeep;
+    }
+
+    /** Returns how many members this one can have links to. */
+    public int maxLinks() {
+        return view.isActive() ? view.maxLinks : Integer.MAX_VALUE;
+    }
+
+    /** Opens or keeps a link to a member, for the idle timeout. A full mesh has it anyway. */
+    public void demand(Origin member, Time now, Effects out) {
+        if (view.isActive() && onDemand.demand(member, now.nanos(), out)) {
+            step(now, out);
+        }
+    }
+
+    /** Like {@link #demand(Origin, Time, Effects)}, for a number of any members. */
+    public void demand(int members, Time now, Effects out) {
+        if (view.isActive() && members > 0 && onDemand.demand(members, now.nanos(), out)) {
+            step(now, out);
+        }
+    }
+
     /**
      * Handles a lost link. A member that is still present is redialled immediately, which also reveals whether it still
      * listens. If its links are short-lived or this one was released, it is redialled with backoff or, in partial-view
@@ -470,6 +510,7 @@ public final class OverlayCore {
      */
     public void tick(Time now, Effects out) {
         lost.expire(now.nanos());
+        unsettled |= memberChanges.isReturningToMesh();
         boolean swept = false;
         if (dialling && now.nanos() - nextSweep >= 0) {
             nextSweep = now.nanos() + SWEEP_NANOS;

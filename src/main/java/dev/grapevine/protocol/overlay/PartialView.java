@@ -19,7 +19,8 @@ import java.util.random.RandomGenerator;
  * full mesh.
  *
  * <p>A link that neither side's views need, such as one opened for a probe, is released after an idle timeout, or
- * sooner if there are more than {@link OverlaySettings#maxPeers} links. At most {@value #MAX_ASKED} on-demand dials are
+ * sooner if there are more than {@link OverlaySettings#maxPeers} links and it is not {@linkplain OnDemandLinks kept}.
+ * At most {@value #MAX_ASKED} on-demand dials are
  * in flight; further requests are ignored.
  */
 final class PartialView {
@@ -53,6 +54,9 @@ final class PartialView {
     private final HyParView views;
     private final NeighbourTracker neighbours = new NeighbourTracker();
     private final List<Origin> gone = new ArrayList<>();
+    /** The most links that are opened or kept on demand. */
+    int maxLinks = Integer.MAX_VALUE;
+
     private boolean active;
     private long nextLost;
     private int returned;
@@ -84,12 +88,22 @@ final class PartialView {
         return active;
     }
 
+    boolean isLeaving() {
+        return lifecycle.hasReached(Phase.LEAVING);
+    }
+
     boolean hasLeft() {
         return lifecycle.hasReached(Phase.LEFT);
     }
 
+    /** Returns whether the views need the link to a peer. */
+    boolean needs(Origin peer) {
+        return views.needs(peer);
+    }
+
     /** Enters partial-view mode. */
     void enter(long now, Effects out) {
+        out.add(new Effect.ModeChanged(true, present.size(), settings.maxPeers()));
         active = true;
         nextLost = now + backoff.slow();
         links.all().forEach(link -> link.usedAt = now);
@@ -100,6 +114,7 @@ final class PartialView {
 
     /** Returns to the full mesh, in which every linked peer is a neighbour. */
     void leave(Effects out) {
+        out.add(new Effect.ModeChanged(false, present.size(), settings.maxPeers()));
         active = false;
         end();
         links.select(link -> true).forEach(link -> neighbours.up(link.origin(), out));
@@ -279,9 +294,13 @@ final class PartialView {
         }
         List<OpenLink> unused = links.select(link -> !link.isDeparting && !views.needs(link.origin()));
         unused.sort((one, other) -> Long.signum(one.usedAt - other.usedAt));
-        int surplus = links.select(link -> true).size() - settings.maxPeers();
+        int open = links.select(link -> true).size();
+        long linkIdle = settings.linkIdle().toNanos();
         for (OpenLink link : unused) {
-            long idle = surplus-- > 0 ? MIN_IDLE_NANOS : settings.linkIdle().toNanos();
+            if (link.keptAt != null && now - link.keptAt < linkIdle && open <= maxLinks) {
+                continue;
+            }
+            long idle = open-- > Math.min(settings.maxPeers(), maxLinks) ? MIN_IDLE_NANOS : linkIdle;
             if (now - link.usedAt >= idle) {
                 release(link, now, out);
             }

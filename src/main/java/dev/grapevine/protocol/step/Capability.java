@@ -33,7 +33,10 @@ public enum Capability {
     /** Reads causal contexts whose settled part is replaced by its hash. */
     SETTLED_CONTEXTS(7),
     /** Has a status for the failure of a job that it cannot decode. */
-    UNDECODABLE_FLAG(7);
+    UNDECODABLE_FLAG(7),
+
+    /** Keeps a link outside its views on request. */
+    KEPT_LINKS(7);
 
     /** The newest protocol version of this release. */
     public static final int LATEST_VERSION = 7;

@@ -206,8 +206,8 @@ public sealed interface Effect {
             NOT_STORED,
             /** The write was applied before it had caught up, and then another member's write of the key arrived. */
             UNORDERED,
-            /** The request needs the state of all members, which is unknown in partial-view mode. */
-            NOT_KNOWN
+            /** The call, or the votes for it, need more links than {@code maxConnections} allows. */
+            TOO_MANY_LINKS
         }
     }
 

@@ -55,6 +55,9 @@ public final class AntiEntropyCore {
     /** Ticks are always more frequent than this. */
     private static final long MAX_IDLE_MILLIS = 60_000;
 
+    /** How many times longer than a call a vote may take before further peers are dialled. */
+    private static final int VOTE_PATIENCE = 8;
+
     private final Origin self;
     private final AntiEntropySettings settings;
     private final RandomGenerator random;
@@ -77,6 +80,7 @@ public final class AntiEntropyCore {
     private final ContextCompressor compressor;
     private final ContextExpander expander;
     private long prunedAt;
+    private long voteWaitFrom;
 
     /**
      * Creates a core without stores or links.
@@ -108,6 +112,7 @@ public final class AntiEntropyCore {
         this.settings = settings;
         this.random = random;
         this.prunedAt = now.nanos();
+        this.voteWaitFrom = now.nanos();
         HybridClock clock = new HybridClock(settings.maxDrift().toMillis());
         // Ensures that no timestamp precedes the start, whatever the first input is.
         clock.now(now.wallMillis());
@@ -377,25 +382,18 @@ public final class AntiEntropyCore {
      *
      * @param wanted the condition to wait for
      * @param members all members, including this one
-     * @param isPartial whether the node is in partial-view mode
      */
-    public void confirm(Input.Confirm wanted, Set<Origin> members, boolean isPartial, Time now, Effects out) {
-        if (isPartial && wanted.ofAll()) {
-            out.add(new Effect.Confirmed(wanted.id(), Effect.Confirmed.Verdict.NOT_KNOWN, Set.of(), 0));
-        } else {
-            confirmations.begin(wanted, null, null, members, now, out);
-        }
+    public void confirm(Input.Confirm wanted, Set<Origin> members, Time now, Effects out) {
+        confirmations.begin(wanted, null, null, members, now, out);
     }
 
     /** Starts a confirmed write. {@code write} applies it, and is run exactly once, in this step or a later one. */
-    public void confirm(
-            Input.ConfirmedWrite call, Runnable write, Set<Origin> members, boolean isPartial, Time now, Effects out) {
-        if (isPartial && call.wanted().ofAll()) {
-            write.run();
-            confirm(call.wanted(), members, true, now, out);
-        } else {
-            confirmations.begin(call.wanted(), call.key(), write, members, now, out);
-        }
+    public void confirm(Input.ConfirmedWrite call, Runnable write, Set<Origin> members, Time now, Effects out) {
+        confirmations.begin(call.wanted(), call.key(), write, members, now, out);
+    }
+
+    public LinkDemand linkDemand() {
+        return confirmations.demand;
     }
 
     /**
@@ -429,6 +427,13 @@ public final class AntiEntropyCore {
     public void proceed(Time now, Effects out) {
         localWriter.followUp(stores.proceed(now, out), now, out);
         horizons.apply(now, out);
+    }
+
+    /** Runs an extra round of anti-entropy for a store, with a random peer. */
+    public void compareWithPeer(String name, Time now, Effects out) {
+        if (!links.isEmpty()) {
+            stores.open(name, now).sync().requestDigest(links.get(random.nextInt(links.size())), out);
+        }
     }
 
     /** Returns whether an operation was applied locally. */
@@ -488,7 +493,14 @@ public final class AntiEntropyCore {
 
     /** Returns the writes to the {@link Census} that are due after a tick. */
     public List<Input.Write> updateCensus(Time now) {
-        return censusWriter.tick(now);
+        List<Input.Write> writes = censusWriter.tick(now);
+        int peers = Math.max(recovery.neededPeers(), censusWriter.isRetiring() ? recovery.majority() : 0);
+        voteWaitFrom = peers == 0 ? now.nanos() : voteWaitFrom;
+        linkDemand().add(peers, (now.nanos() - voteWaitFrom) / VOTE_PATIENCE);
+        if (readiness.unmet().contains(ReadinessCondition.STORED_STATE) && isInInitialSync()) {
+            linkDemand().add(writers.present() - 1, 0);
+        }
+        return writes;
     }
 
     /** Returns the writes to the {@link Census} with which this member announces its leave. */
@@ -600,7 +612,7 @@ public final class AntiEntropyCore {
 
     /**
      * Prunes departed members from the stores that list too many origins, if all other members are linked and agree.
-     * Must be called periodically in a full mesh.
+     * Must be called periodically.
      *
      * @param members all members, including this one
      */
@@ -613,6 +625,7 @@ public final class AntiEntropyCore {
         List<Store> full = stores.all().stream()
                 .filter(store -> store.sync().needsPruning())
                 .toList();
+        linkDemand().add(full.isEmpty() ? 0 : members.size() - 1, 0);
         if (!full.isEmpty()
                 && links.size() == members.size() - 1
                 && members.containsAll(links)

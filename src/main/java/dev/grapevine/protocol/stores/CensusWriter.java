@@ -49,6 +49,7 @@ final class CensusWriter {
     private Map<Origin, Long> absentFrom = new HashMap<>();
 
     private long agedAt;
+    private boolean isRetiring;
 
     CensusWriter(
             Origin self,
@@ -68,6 +69,7 @@ final class CensusWriter {
     /** Returns the writes that are due. */
     List<Input.Write> tick(Time now) {
         boolean isNew = recovery.state() == VoterState.RECOVERING && !hasOwnSlot();
+        isRetiring = false;
         recovery.evaluate();
         census.forgetUnlisted(peer -> !links.contains(peer) && writers.hasEnded(peer));
         if (!recovery.isReady() || !census.isInUse() || recovery.hasLeft()) {
@@ -110,11 +112,18 @@ final class CensusWriter {
         census.absent().stream().filter(CensusEntry::holdsVote).forEach(entry -> put(entry.replacedBy(self)));
     }
 
+    /** Returns whether this member is to retire a voter, for which it needs links to a majority. */
+    boolean isRetiring() {
+        return isRetiring;
+    }
+
     private void retireNext(Time now) {
-        if (writers.expected() == 0 || !recovery.isLinkedToMajority()) {
+        CensusEntry suspended = census.suspended();
+        isRetiring = writers.expected() > 0
+                && (suspended != null || census.absent().stream().anyMatch(entry -> isDue(entry, now)));
+        if (!isRetiring || !recovery.isLinkedToMajority()) {
             return;
         }
-        CensusEntry suspended = census.suspended();
         if (suspended == null) {
             census.absent().stream()
                     .filter(entry -> isDue(entry, now))

@@ -60,6 +60,7 @@ final class ConfirmationCoordinator {
     private record Slot(String store, Bytes key) {}
 
     final ResponsivePeers responsive = new ResponsivePeers();
+    final LinkDemand demand = new LinkDemand();
 
     private final StoreRegistry stores;
     private final Collection<Origin> links;
@@ -247,6 +248,10 @@ final class ConfirmationCoordinator {
         int needed = isAmongLeavers
                 ? recovery.neededAmongLeavers(members.size())
                 : recovery.needed(call.wanted, members, call.isSlotVacant);
+        boolean isImpossible = call.wanted.ofAll() && !demand.isPossible(needed - 1);
+        if (needed - 1 <= members.size()) { // a minority dials nobody
+            demand.add(needed - 1, elapsed);
+        }
         boolean read = call.ordered || hasRead(call, needed, members, elapsed);
         Bytes key = call.key;
         Verdict verdict = null;
@@ -262,7 +267,7 @@ final class ConfirmationCoordinator {
         } else if (read && !call.ordered && call.wanted.what() == Confirm.What.CONVERGED) {
             call.ordered = true;
             call.requireState(stores); // each peer must also get what the other peers had
-        } else if (elapsed >= call.wanted.limit() / 2) {
+        } else if (isImpossible || elapsed >= call.wanted.limit() / 2) {
             write(call); // an unconfirmed write stays in effect, and the error lists the members that have it
         }
         Set<Origin> by = call.peers(members, progress -> key == null ? call.isSatisfied(progress) : progress.stored);
@@ -275,11 +280,8 @@ final class ConfirmationCoordinator {
         }
         if (verdict == null && confirmed && stores.journal().isConfirmable(call.position)) {
             verdict = Verdict.DONE;
-        } else if (verdict == null && elapsed >= call.wanted.limit()) {
-            boolean answered =
-                    call.peers(members, progress -> progress.caughtUp).size() + 1 >= needed;
-            boolean lacksVotes = (answered && !read) || (read && by.size() + 1 >= needed);
-            verdict = confirmed ? Verdict.NOT_STORED : lacksVotes ? Verdict.RECOVERING : Verdict.LATE;
+        } else if (verdict == null && (isImpossible || elapsed >= call.wanted.limit())) {
+            verdict = confirmed ? Verdict.NOT_STORED : diagnose(call, members, needed, read ? by : null);
         }
         if (verdict != null) {
             out.add(new Effect.Confirmed(call.wanted.id(), verdict, by, needed));
@@ -287,9 +289,20 @@ final class ConfirmationCoordinator {
         return verdict != null;
     }
 
+    /** Returns why too few members have confirmed; {@code copies} is null if the call has not ended its read. */
+    private Verdict diagnose(PendingCall call, Set<Origin> members, int needed, @Nullable Set<Origin> copies) {
+        if (!demand.isPossible(
+                Math.min(members.size(), Math.max(needed - 1, call.wanted.majority() ? recovery.neededPeers() : 0)))) {
+            return Verdict.TOO_MANY_LINKS;
+        }
+        Set<Origin> answered = copies == null ? call.peers(members, progress -> progress.caughtUp) : copies;
+        return answered.size() + 1 >= needed ? Verdict.RECOVERING : Verdict.LATE;
+    }
+
     private boolean advanceVisible(PendingCall call, Set<Origin> present, Time now, Effects out) {
         boolean isLate = now.nanos() - call.startedAt >= call.wanted.limit();
-        for (Origin peer : links) {
+        demand.add(present.size() - 1, 0);
+        for (Origin peer : demand.isPossible(present.size() - 1) ? present : links) {
             for (String store : call.stores) {
                 Place place = new Place(peer, store);
                 if (!call.at(place).stored && present.contains(peer) && responsive.contains(peer, now)) {

@@ -29,6 +29,9 @@ final class InventorySync {
 
     private static final long RETRY_NANOS = 200_000_000L;
     private static final long MAX_RESCAN_NANOS = 30_000_000_000L;
+    private static final int MAX_PARALLEL = 16;
+    private static final int FEW_VOTERS = 8;
+    private static final long QUIET_NANOS_PER_VOTER = 4_000_000L;
     private static final int PAGE_BYTES = 64 << 10;
 
     /** The progress with one peer. */
@@ -48,6 +51,7 @@ final class InventorySync {
     private @Nullable Origin asked;
     private long askedAt;
     private long rescanNanos;
+    private long changedAt;
 
     /** The census at the latest rescan. A change makes another one worth trying at once. */
     private long rescannedCensus;
@@ -134,17 +138,29 @@ final class InventorySync {
         askNext(now, out);
     }
 
-    /** Syncs again with the peers on which a vote or a retirement waits. Little is missing, so all are asked together. */
+    /** Syncs again with the peers on which a vote or a retirement waits. Little is missing, so several are asked together. */
     void rescan(Time now, Effects out) {
         if (rescannedCensus != recovery.censusHash()) {
             rescannedCensus = recovery.censusHash();
+            changedAt = now.nanos();
             rescanNanos = 0;
         }
-        if (now.nanos() - askedAt >= rescanNanos) {
+        // While many members take their slots, each scan would be outdated before it ends.
+        long quiet = Math.max(0, recovery.majority() - FEW_VOTERS) * QUIET_NANOS_PER_VOTER;
+        boolean isQuiet = now.nanos() - changedAt >= quiet || now.nanos() - askedAt >= 4 * quiet;
+        long queued = scans.values().stream().filter(scan -> scan.retries == 0).count();
+        if (isQuiet && queued < MAX_PARALLEL && now.nanos() - askedAt >= rescanNanos) {
             List<Origin> peers = recovery.worthRescanning().stream()
                     .filter(peer -> !isPending(peer))
                     .toList();
-            peers.forEach(peer -> ask(peer, scans.computeIfAbsent(peer, same -> new Scan()), now, out));
+            for (Origin peer : peers) {
+                Scan scan = new Scan();
+                scan.retryAt = now.nanos();
+                scans.put(peer, scan);
+                if (scans.size() <= MAX_PARALLEL) {
+                    ask(peer, scan, now, out);
+                }
+            }
             rescanNanos =
                     peers.isEmpty() ? rescanNanos : Math.min(Math.max(RETRY_NANOS, 2 * rescanNanos), MAX_RESCAN_NANOS);
         }

@@ -33,6 +33,7 @@ final class ResponsivePeers {
 
     /** Records that a peer has not applied some operations in time. */
     void missed(Place place, DotSet required, Time now) {
+        misses.values().removeIf(miss -> now.nanos() - miss.at >= SKIP_NANOS); // some never had a link
         misses.put(place.peer(), new Miss(place.store(), required, now.nanos()));
     }
 

@@ -253,11 +253,26 @@ final class VoterTracker {
         return votes() && census.voters().isMajority(1 + count(peer -> census.is(peer.origin, CensusEntry::mayVote)));
     }
 
+    /** Returns with how many peers this member has to sync to gain its vote, or to acknowledge a retirement. */
+    int neededPeers() {
+        if (writers.expected() == 0 || hasLeft() || !isWaiting()) {
+            return 0;
+        }
+        long voters = writers.members().stream()
+                .filter(member -> census.is(member, CensusEntry::mayVote))
+                .count();
+        boolean needsAll = state != VoterState.RESUMING && !isRecovered() && voters < majority();
+        return writers.present() < majority() ? 0 : needsAll ? writers.present() - 1 : majority();
+    }
+
+    private boolean isWaiting() {
+        return isRecovered() ? acknowledgedRetirement() != retirement : isReady();
+    }
+
     /** Returns the peers to sync with again, because they may have gained a vote or become informed meanwhile. */
     List<Origin> worthRescanning() {
-        boolean isWaiting = isRecovered() ? acknowledgedRetirement() != retirement : isReady();
         boolean areEnough = state.hasTakenSlot() || census.voters().intersectsEveryMajority(synced.size());
-        return isWaiting && areEnough
+        return isWaiting() && areEnough
                 ? synced.values().stream()
                         .filter(peer -> !peer.isRecovered || !isInformed(peer))
                         .map(Peer::origin)

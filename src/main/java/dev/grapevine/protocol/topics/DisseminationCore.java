@@ -5,6 +5,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
+import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
 import dev.grapevine.protocol.frame.DisseminationFrame.Chunk;
@@ -25,6 +26,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
+import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
@@ -38,6 +40,8 @@ import dev.grapevine.protocol.step.TopicPace;
 import dev.grapevine.protocol.topics.backpressure.CreditIssuer;
 import dev.grapevine.protocol.topics.backpressure.CreditLedger;
 import dev.grapevine.protocol.topics.backpressure.JoinGuard;
+import dev.grapevine.protocol.topics.backpressure.RemoteSubscribers;
+import dev.grapevine.protocol.topics.backpressure.RemoteSubscribers.Terms;
 import dev.grapevine.protocol.topics.causal.CausalOrder;
 import dev.grapevine.protocol.topics.inbound.DepartedMembers;
 import dev.grapevine.protocol.topics.inbound.InboundSource;
@@ -109,6 +113,7 @@ public final class DisseminationCore implements PublishCapacity {
     private final CausalOrder order;
     private final DepartedMembers departed;
     private final StartOrderResolver startOrder;
+    private final RemoteSubscribers subscribers;
     private final CreditIssuer issuer;
     private final CreditLedger ledger;
     private Predicate<Origin> mayCatchUp = peer -> false;
@@ -144,8 +149,10 @@ public final class DisseminationCore implements PublishCapacity {
         this.replays = new ReplayManager(new ReplaySources(self, local, inbound, topology, pacer, capabilities));
         this.order = new CausalOrder(self, topology, inbound, isPresent, settings);
         this.departed = inbound.table().departed();
-        this.issuer = new CreditIssuer(self, topology, capabilities, this::lastReceived, inbound::isBehind);
-        this.ledger = new CreditLedger(settings.maxStreams(), local::last, neighbours::contains);
+        this.subscribers = new RemoteSubscribers(topology, capabilities);
+        this.issuer =
+                new CreditIssuer(self, topology, capabilities, subscribers, this::lastReceived, inbound::isBehind);
+        this.ledger = new CreditLedger(settings.maxStreams(), local::last, subscribers::reach);
         this.joinGuard = new JoinGuard(settings.retainedBytes());
         joinGuard.resolve(self);
     }
@@ -199,7 +206,6 @@ public final class DisseminationCore implements PublishCapacity {
         // would not wait for a cause from a departed publisher, even one that this same step is about to release.
         inbound.prepareSwitch(partial, now.nanos(), ordered(now, out));
         topology.switchTo(partial);
-        issuer.resetGrants(now.nanos(), out);
         if (partial) {
             inbound.interest().resumeAll(now.nanos(), out);
         }
@@ -300,6 +306,41 @@ public final class DisseminationCore implements PublishCapacity {
         issuer.demandChanged(change.stream(), change.demand(), now.nanos(), out);
         // Even a pause releases the feedback flows, of either priority.
         StreamName.priorities(change.stream()).forEach(stream -> out.add(new Effect.CreditAvailable(stream)));
+    }
+
+    /** Sets how credit gets its links in partial-view mode. */
+    public void setDialer(RemoteSubscribers.Dialer dialer) {
+        subscribers.setDialer(dialer);
+    }
+
+    /** Handles a link to a peer that is not a neighbour. */
+    public void dialled(Origin peer, Time now, Effects out) {
+        if (!neighbours.contains(peer)) {
+            issuer.dialled(peer, now.nanos(), out);
+        }
+    }
+
+    /** Returns the terms of the local subscribers with backpressure. */
+    public Set<Terms> backpressureTerms() {
+        return issuer.terms();
+    }
+
+    /** Applies an entry of the subscriber index, which stands for the first credit that a link would bring. */
+    public void subscriberIndexed(Origin member, Terms terms, boolean isAdded, Time now, Effects out) {
+        String stream = terms.stream();
+        boolean isListed = subscribers.update(member, stream, isAdded);
+        if (member.equals(self) || !topology.isPartial()) {
+            return;
+        }
+        if (subscribers.isLinked(member)) { // the index may be older than its credit
+            out.add(new Effect.Send(member, Lane.CRITICAL, new CreditRequest(stream)));
+        } else if (!isListed && !silent.contains(member)) {
+            ledger.granted(member, new Credit(stream, 0, Demand.UNLIMITED), now.nanos(), out);
+        }
+        if (isAdded && !ledger.hasGrant(member, stream) && subscribers.canLinkAll(stream, true)) {
+            Demand first = new Demand(Demand.MIN_WINDOW, terms.leaseMillis(), true);
+            ledger.granted(member, new Credit(stream, 0, first), now.nanos(), out);
+        }
     }
 
     /** Allows muting, now that all local subscribers are known. */
@@ -466,7 +507,8 @@ public final class DisseminationCore implements PublishCapacity {
         if (status.isPresent() && !topology.isPartial() && neighbours.isJoining(now.nanos())) {
             joinGuard.expect(member.origin());
         }
-        silent.changed(member, status, now.nanos()).forEach(replaced -> terminated(replaced, now, out));
+        silent.changed(member, status, subscribers.isLinked(member.origin()), now.nanos())
+                .forEach(replaced -> terminated(replaced, now, out));
     }
 
     /** Handles a failed dial, which may show that a member was killed rather than paused or partitioned. */
@@ -488,6 +530,7 @@ public final class DisseminationCore implements PublishCapacity {
      */
     public void memberGone(Origin member, Time now, Effects out) {
         local.memberGone(member);
+        issuer.linkDown(member);
         if (!silent.contains(member)) {
             terminated(member, now, out);
         }
@@ -776,6 +819,9 @@ public final class DisseminationCore implements PublishCapacity {
         replays.proceed(now.nanos(), out);
         neighbours.tick(now.nanos());
         startOrder.tick();
+        if (topology.isPartial()) {
+            ledger.waive(subscribers::isBeyondLimit, out);
+        }
         ledger.tick(now.nanos(), out);
         silent.forEach(now.nanos(), (member, nanos) -> ledger.expire(member, nanos, out));
         silent.endGrace(now.nanos()).forEach(member -> endStreams(member, InboundStream::hasBuffered, now, out));

@@ -19,7 +19,7 @@ import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 
 /**
- * Tracks the members of a full mesh that were declared dead for their silence alone. They may only be paused or
+ * Tracks the members that were declared dead for their silence alone. They may only be paused or
  * partitioned, so their credit and their missing messages are kept. A member has <em>terminated</em> once it refuses a
  * connection, leaves, or is replaced.
  */
@@ -55,13 +55,14 @@ final class SilentMembers {
     }
 
     /** Applies a change of status, and returns the members that it shows to have terminated. */
-    List<Origin> changed(Member member, MemberStatus status, long now) {
+    List<Origin> changed(Member member, MemberStatus status, boolean isLinked, long now) {
         Origin origin = member.origin();
         if (status.isPresent()) {
             silent.remove(origin);
             return terminate(other -> other.member.id().equals(member.id()) || other.isAt(member.address()));
         }
-        if (refusing.remove(origin) || status != MemberStatus.DEAD || topology.isPartial()) {
+        // In partial-view mode, only an open link shows that a member was not killed.
+        if (refusing.remove(origin) || status != MemberStatus.DEAD || (topology.isPartial() && !isLinked)) {
             silent.remove(origin);
         } else if (silent.size() < Limits.GONE_SOURCES) {
             silent.putIfAbsent(origin, new Silence(member, now));

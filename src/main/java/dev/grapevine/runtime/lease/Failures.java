@@ -12,6 +12,9 @@ final class Failures {
         if (!(error instanceof NotConfirmedException unconfirmed)) {
             return String.valueOf(error.getMessage());
         }
+        if (error.getCause() != null) {
+            return rule + " did not confirm. " + error.getCause().getMessage();
+        }
         int answers = unconfirmed.confirmed().size() + 1;
         boolean areEnough = answers >= unconfirmed.needed();
         String counts = rule + " did not confirm in time (members required: " + unconfirmed.needed() + "; answered: "

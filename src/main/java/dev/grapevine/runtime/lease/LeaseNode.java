@@ -41,6 +41,9 @@ public interface LeaseNode {
 
     List<Member> members();
 
+    /** Returns the number of members in partial-view mode, and 0 in a full mesh. */
+    int partialViewSize();
+
     int expectedMembers();
 
     /** Returns the likely reason why no majority has confirmed a call, and its remedy. */

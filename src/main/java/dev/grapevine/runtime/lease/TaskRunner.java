@@ -11,6 +11,8 @@ import dev.grapevine.lease.ScheduledRun;
 import dev.grapevine.lease.ScheduledRun.Status;
 import dev.grapevine.lease.TaskOptions;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.leases.ClaimKey;
+import dev.grapevine.protocol.leases.ContentionDelay;
 import dev.grapevine.replicated.Replicas;
 import java.time.Duration;
 import java.time.Instant;
@@ -49,6 +51,9 @@ final class TaskRunner {
     /** Outlasts a lease that only updates the record. */
     private static final Duration MANUAL_WAIT = Duration.ofSeconds(2);
 
+    /** A shorter {@code maxLateness} shortens the contention delay, so that this takes less than half of it. */
+    private static final Duration SCALED_LATENESS = Duration.ofSeconds(20);
+
     private final DefaultLeases leases;
     private final LeaseRuntime runtime;
     private final LeaseNode node;
@@ -60,6 +65,7 @@ final class TaskRunner {
 
     private volatile @Nullable Long replannedAt;
     private volatile @Nullable Instant missed;
+    private volatile long heldToken;
     private volatile boolean hasFailed;
     private volatile boolean isFailing;
     private volatile boolean isAhead;
@@ -111,12 +117,33 @@ final class TaskRunner {
                     warn(error);
                     return retry;
                 });
-        if (last == null || plan.repeat(last, now) == null) {
+        boolean repeats = last != null && plan.repeat(last, now) != null;
+        Duration delay = last != null && repeats ? REPEAT_STAGGER.multipliedBy(rank(last)) : contentionDelay(last);
+        if (!repeats && delay.isZero()) {
             return attempt;
         }
-        return pause(REPEAT_STAGGER.multipliedBy(rank(last)), next)
+        return pause(delay, repeats ? next : null)
                 .thenMany(Flux.defer(
-                        () -> last.equals(history.latest()) && !runtime.hasResigned() ? attempt : Flux.empty()));
+                        () -> Objects.equals(last, history.latest()) && !runtime.hasResigned() && !runtime.isHeld(id)
+                                ? attempt
+                                : Flux.empty()));
+    }
+
+    /** In partial-view mode the task stays with one member, on time. The others step in only if it does not run it. */
+    private Duration contentionDelay(@Nullable TaskRecord last) {
+        int members = node.partialViewSize();
+        if (members == 0 || (last != null && last.token() == heldToken && !hasFailed)) {
+            return Duration.ZERO;
+        }
+        boolean hasRunner = last != null
+                && (last.member().isEmpty()
+                        || node.members().stream().map(Member::name).anyMatch(last.member()::equals));
+        Duration delay = (hasRunner ? HEAD_START : Duration.ZERO)
+                .plusNanos(ContentionDelay.of(ClaimKey.ownerOf(node.self().origin()), members));
+        Duration limit = plan.options().maxLateness().orElse(SCALED_LATENESS);
+        return limit.compareTo(SCALED_LATENESS) < 0
+                ? delay.multipliedBy(limit.toMillis()).dividedBy(SCALED_LATENESS.toMillis())
+                : delay;
     }
 
     /**
@@ -296,6 +323,7 @@ final class TaskRunner {
     }
 
     private Mono<Void> finish(TaskRecord record) {
+        heldToken = record.token();
         return history.confirm(record, rule).then(history.trim(record));
     }
 

@@ -77,6 +77,11 @@ public record LeaseNodeAdapter(
     }
 
     @Override
+    public int partialViewSize() {
+        return node.views().isPartial() ? members().size() : 0;
+    }
+
+    @Override
     public Member self() {
         return node.self().member();
     }

@@ -54,6 +54,7 @@ final class MembershipPipeline {
             observer.joinChanged(changed.state());
         } else if (effect instanceof Effect.ModeChanged changed) {
             log.modeChanged(changed);
+            views.modeChanged(changed);
         } else if (effect instanceof Effect.HealthChanged changed) {
             log.healthChanged(changed.health());
             views.healthChanged(changed.health());

@@ -129,7 +129,7 @@ final class NodeLog {
         if (change.isPartial()) {
             log.info(
                     "{}: switched to partial-view mode, because {} other members exceed maxPeers of {}. To keep a full"
-                            + " mesh and its guarantees, raise maxPeers (grapevine.max-peers) on all members",
+                            + " mesh, raise maxPeers (grapevine.max-peers) on all members",
                     node,
                     change.peers(),
                     change.maxPeers());

@@ -63,6 +63,7 @@ final class NodeLoop {
         this.antiEntropy =
                 new AntiEntropyPipeline(node.views(), node.log(), node.observer(), node.commands(), eventLoop);
         this.dispatcher = new EffectDispatcher(self.origin(), node, eventLoop, links, admission);
+        core.setMaxConnections(bound.transport().limits().maxConnections());
         node.handshake().setMembershipCheck(core::refusalOf);
         node.handshake().onRedial(peer -> node.commands().accept(new Input.Redialled(peer)));
         node.handshake().setDeployment(core.deployment(), environment::now);

@@ -53,6 +53,7 @@ public final class NodeViews {
     private volatile InitialSync initialSync =
             InitialSync.from(Filling.SEEKING, List.of(ReadinessCondition.STARTED.label()));
     private volatile @Nullable TlsStatus tls;
+    private volatile boolean isPartial;
     private Supplier<OptionalInt> badLinks = OptionalInt::empty;
     private volatile List<LinkStatus> links = List.of();
 
@@ -145,6 +146,14 @@ public final class NodeViews {
 
     void setBadLinksSource(Supplier<OptionalInt> source) {
         badLinks = source;
+    }
+
+    void modeChanged(Effect.ModeChanged change) {
+        isPartial = change.isPartial();
+    }
+
+    boolean isPartial() {
+        return isPartial;
     }
 
     /** See {@link dev.grapevine.protocol.NodeCore#badLinks}. Confined to the event loop. */

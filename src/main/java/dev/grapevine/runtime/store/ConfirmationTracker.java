@@ -30,6 +30,9 @@ import reactor.core.publisher.MonoSink;
  */
 public final class ConfirmationTracker {
 
+    private static final String TOO_MANY_LINKS = "That needs links to more members than maxConnections"
+            + " (grapevine.links.max-connections) allows. Raise it above the cluster's size on all members";
+
     private record Call(MonoSink<Void> sink, String store, Replicas replicas, What condition) {}
 
     private final CommandQueue commands;
@@ -69,8 +72,7 @@ public final class ConfirmationTracker {
     }
 
     /**
-     * Like {@link #await(String, Replicas, Duration, What)}, for a number of members that depends on those present, also
-     * in partial-view mode.
+     * Like {@link #await(String, Replicas, Duration, What)}, for a number of members that depends on those present.
      */
     public Mono<Void> await(String store, IntUnaryOperator members, Duration timeout, What condition) {
         return await(
@@ -137,13 +139,10 @@ public final class ConfirmationTracker {
         if (call == null) {
             return; // cancelled
         }
-        switch (result.verdict()) {
-            case DONE -> call.sink.success();
-            case LATE, RECOVERING, NOT_STORED, UNORDERED -> call.sink.error(notConfirmed(call, result));
-            case NOT_KNOWN ->
-                call.sink.error(new IllegalStateException("Cannot wait for " + call.replicas + " on map '" + call.store
-                        + "' in partial-view mode, because that requires a full mesh. Use Replicas.to(n), or raise maxPeers"
-                        + " (grapevine.max-peers) to cover the cluster's size during a deploy"));
+        if (result.verdict() == Effect.Confirmed.Verdict.DONE) {
+            call.sink.success();
+        } else {
+            call.sink.error(notConfirmed(call, result));
         }
     }
 
@@ -172,6 +171,7 @@ public final class ConfirmationTracker {
                                 + " enough other members";
                     case NOT_STORED -> " in time. This member holds it in memory, but its disk is slow or has failed";
                     case UNORDERED -> ". Another member wrote the same key, and that write may win";
+                    case TOO_MANY_LINKS -> ". " + TOO_MANY_LINKS;
                     default -> " in time";
                 };
         String counts = ". Members required: " + result.needed() + "; confirmed: " + (confirmedBy.size() + 1) + " ("
@@ -182,7 +182,11 @@ public final class ConfirmationTracker {
         if (call.replicas.needsExpected() && quorum.absence().voters() > 0 && !isLocalFailure(result.verdict())) {
             counts += ". " + quorum.explainNoMajority(members.get().size());
         }
-        return new NotConfirmedException(summary + cause + counts, confirmedBy, result.needed());
+        NotConfirmedException error = new NotConfirmedException(summary + cause + counts, confirmedBy, result.needed());
+        if (result.verdict() == Effect.Confirmed.Verdict.TOO_MANY_LINKS) {
+            error.initCause(new IllegalStateException(TOO_MANY_LINKS));
+        }
+        return error;
     }
 
     private static boolean isLocalFailure(Effect.Confirmed.Verdict verdict) {

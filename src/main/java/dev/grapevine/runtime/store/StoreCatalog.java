@@ -29,6 +29,7 @@ public final class StoreCatalog {
             Census.STORE,
             HorizonTable.STORE,
             "grapevine.responders",
+            "grapevine.subscribers",
             "grapevine.workers",
             "grapevine.leases",
             "vertx.nodes",

@@ -330,8 +330,28 @@ class PartialViewTest {
         leaving.subList(0, 5).forEach(each -> changed(member(each), MemberStatus.LEFT));
         assertThat(core.isPartial()).isTrue();
         changed(member(leaving.get(5)), MemberStatus.LEFT);
+        run(9_900); // the last messages of those that left are still being forwarded
+        core.reach(onDemand, now(), effects::add);
+        core.settle(now(), effects::add);
+        assertThat(core.isPartial()).isTrue();
+        run(100);
+        core.settle(now(), effects::add);
+        taken();
         assertThat(core.isPartial()).isFalse();
         assertThat(neighbours).hasSize(3).contains(number(onDemand.origin()));
+    }
+
+    @Test
+    void aLinkThatItsPeerKeepsIsReleasedOnlyAfterTheLastRequest() {
+        Member caller = someoneBut(viewOf20());
+        closeReleased();
+        linkUp(caller, false);
+
+        run(8_000);
+        hears(caller, new OverlayFrame.Keep());
+
+        assertThat(run(9_000)).doesNotContain(says(caller, new Release()));
+        assertThat(run(2_000)).contains(says(caller, new Release()));
     }
 
     @Test

@@ -44,8 +44,7 @@ class ConfirmationCoordinatorTest {
     /** Waits for all three; returns the questions, by whom they are put to. */
     private List<Effect.Send> ask(long id, What what) {
         List<Effect> effects = new ArrayList<>();
-        at.core.confirm(
-                new Confirm(id, STORE, present -> 3, false, false, what, LIMIT), MEMBERS, false, at.now, effects::add);
+        at.core.confirm(new Confirm(id, STORE, present -> 3, false, false, what, LIMIT), MEMBERS, at.now, effects::add);
         return effects.stream()
                 .filter(effect -> effect instanceof Effect.Send send && send.frame() instanceof AppliedQuery)
                 .map(Effect.Send.class::cast)

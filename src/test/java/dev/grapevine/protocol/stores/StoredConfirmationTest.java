@@ -62,7 +62,7 @@ class StoredConfirmationTest {
     private List<Effect> confirm(long id, int members, What what) {
         List<Effect> effects = new ArrayList<>();
         Confirm wanted = new Confirm(id, STORE, present -> members, false, false, what, LIMIT.toNanos());
-        at.core.confirm(wanted, MEMBERS, false, at.now, effects::add);
+        at.core.confirm(wanted, MEMBERS, at.now, effects::add);
         return effects;
     }
 
@@ -145,7 +145,7 @@ class StoredConfirmationTest {
         Confirm wanted = new Confirm(1, STORE, present -> 1, false, false, What.WRITTEN, LIMIT.toNanos());
         Input.ConfirmedWrite call =
                 new Input.ConfirmedWrite(bytes("k"), new Input.Update(STORE, held -> List.of()), wanted);
-        at.core.confirm(call, () -> at.write("k", "v"), MEMBERS, false, at.now, queries::add);
+        at.core.confirm(call, () -> at.write("k", "v"), MEMBERS, at.now, queries::add);
         assertThat(at.entries()).containsExactly("k=v");
         assertThat(verdicts(queries)).isEmpty();
         assertThat(verdicts(synced(1))).containsExactly(new Confirmed(1, Verdict.DONE, Set.of(), 1));

@@ -11,11 +11,14 @@ import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.PeerCapabilities;
+import dev.grapevine.protocol.topics.backpressure.RemoteSubscribers.Terms;
 import dev.grapevine.protocol.topics.stream.Neighbours;
 import dev.grapevine.protocol.topics.stream.Topology;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.function.ToLongBiFunction;
@@ -36,23 +39,32 @@ public final class CreditIssuer {
     private final Topology topology;
     private final Neighbours neighbours;
     private final PeerCapabilities capabilities;
+    private final RemoteSubscribers links;
     private final ToLongBiFunction<Origin, String> lastReceived;
     private final BiPredicate<Origin, Predicate<String>> isBehind;
     private final Map<String, LimitedStream> streams = new LinkedHashMap<>();
     private final PatternIndex patterns = new PatternIndex();
+    private final Set<Terms> terms = new LinkedHashSet<>();
 
     public CreditIssuer(
             Origin self,
             Topology topology,
             PeerCapabilities capabilities,
+            RemoteSubscribers links,
             ToLongBiFunction<Origin, String> lastReceived,
             BiPredicate<Origin, Predicate<String>> isBehind) {
         this.self = self;
         this.topology = topology;
+        this.links = links;
         this.neighbours = topology.neighbours();
         this.capabilities = capabilities;
         this.lastReceived = lastReceived;
         this.isBehind = isBehind;
+    }
+
+    /** Returns a live view of the terms of the local subscribers with backpressure. */
+    public Set<Terms> terms() {
+        return terms;
     }
 
     public Demand demand(String name) {
@@ -88,7 +100,11 @@ public final class CreditIssuer {
         Demand before = stream.demand;
         stream.demand = demand;
         boolean termsChanged = demand.strict() != before.strict() || demand.leaseMillis() != before.leaseMillis();
+        if (termsChanged) {
+            terms.remove(new Terms(name, before.leaseMillis()));
+        }
         if (termsChanged && demand.strict()) {
+            terms.add(new Terms(name, demand.leaseMillis()));
             neighbours.all().forEach(peer -> stream.inflow(peer.origin(), now));
         }
         boolean resumed = before.isPaused() && !demand.isPaused();
@@ -136,20 +152,27 @@ public final class CreditIssuer {
         if (stream == null) {
             return;
         }
-        if (canLimit(publisher, name)) {
+        boolean mayDial = topology.isPartial() && links.canLinkAll(name, stream.demand.strict());
+        if (canLimit(publisher, name) || (mayDial && !links.isLinked(publisher))) {
             Inflow inflow = stream.inflow(publisher, now);
             // A pattern has no sequence, so a count of batches shows the publisher its progress.
             inflow.received = StreamName.isPattern(name) ? inflow.received + 1 : last;
             inflow.activeUntil = now + ACTIVE_NANOS;
             inflow.used += Demand.cost(payloads);
+            if (mayDial && inflow.used >= Demand.MIN_WINDOW / 2) { // ahead of the publisher, which would have to wait
+                links.reach(publisher);
+            }
             if (payloads.isEmpty() || inflow.used >= inflow.granted / 4) { // a gap has used credit of unknown size
                 stream.grant(inflow, now, out);
             }
-        } else if (stream.demand.strict() && (topology.isPartial() || neighbours.contains(publisher))) {
+            return;
+        }
+        stream.inflows.remove(publisher); // a later grant must not acknowledge an outdated position
+        if (stream.demand.strict() && (topology.isPartial() || neighbours.contains(publisher))) {
             out.add(new Effect.BackpressureBypassed(
                     name,
-                    topology.isPartial()
-                            ? "the cluster is in partial-view mode"
+                    !links.isLinked(publisher)
+                            ? "more members subscribe with it than maxConnections (grapevine.links.max-connections) allows"
                             : "a publisher or its relay runs a release before 0.3.0"));
         }
     }
@@ -171,19 +194,23 @@ public final class CreditIssuer {
         }
     }
 
+    /** Sends the credit that has waited for a link outside the trees. */
+    public void dialled(Origin peer, long now, Effects out) {
+        for (LimitedStream stream : streams.values()) {
+            Inflow inflow = stream.inflows.get(peer);
+            if (inflow != null) {
+                stream.grant(inflow, now, out);
+            }
+        }
+    }
+
     public void linkDown(Origin peer) {
         streams.values().forEach(stream -> stream.inflows.remove(peer));
     }
 
-    /** Discards all grants after a change of mode, and issues strict ones again if the new mode is a full mesh. */
-    public void resetGrants(long now, Effects out) {
-        streams.values().forEach(stream -> stream.inflows.clear());
-        neighbours.all().forEach(peer -> linkUp(peer.origin(), now, out));
-    }
-
     private boolean canLimit(Origin publisher, String name) {
         Capability needed = StreamName.isPattern(name) ? Capability.INTEREST : Capability.FLOW_CONTROL;
-        return topology.isMeshPeer(publisher) && capabilities.supports(publisher, needed);
+        return links.isLinked(publisher) && capabilities.supports(publisher, needed);
     }
 
     private final class LimitedStream {

@@ -40,16 +40,19 @@ public final class CreditLedger {
 
     private final int maxStreams;
     private final ToLongFunction<String> lastPublished;
-    private final Predicate<Origin> isLinked;
+
+    /** See {@link RemoteSubscribers#reach}. */
+    private final Predicate<Origin> reach;
+
     private final Map<String, Account> accounts = new HashMap<>();
     private final PatternIndex patterns = new PatternIndex();
     private final Map<Origin, Set<Grant>> byPeer = new LinkedHashMap<>();
     private final Set<Grant> exhausted = new LinkedHashSet<>();
 
-    public CreditLedger(int maxStreams, ToLongFunction<String> lastPublished, Predicate<Origin> isLinked) {
+    public CreditLedger(int maxStreams, ToLongFunction<String> lastPublished, Predicate<Origin> reach) {
         this.maxStreams = maxStreams;
         this.lastPublished = lastPublished;
-        this.isLinked = isLinked;
+        this.reach = reach;
     }
 
     /** Returns the smallest remaining credit among the grants that apply to a flow. */
@@ -154,6 +157,11 @@ public final class CreditLedger {
         }
     }
 
+    public boolean hasGrant(Origin peer, String stream) {
+        Account account = accounts.get(stream);
+        return account != null && account.grants.containsKey(peer);
+    }
+
     private Set<Grant> grantsOf(Origin peer) {
         return byPeer.computeIfAbsent(peer, key -> new LinkedHashSet<>());
     }
@@ -213,6 +221,11 @@ public final class CreditLedger {
         byPeer.remove(peer);
     }
 
+    /** Revokes the exhausted grants of some peers. */
+    public void waive(Predicate<Origin> peers, Effects out) {
+        exhausted.stream().filter(grant -> peers.test(grant.peer)).toList().forEach(grant -> revoke(grant, out));
+    }
+
     public boolean isIdle() {
         return exhausted.isEmpty();
     }
@@ -229,7 +242,7 @@ public final class CreditLedger {
                 revoke(grant, out);
             } else {
                 grant.probedAt = now;
-                if (isLinked.test(grant.peer)) {
+                if (reach.test(grant.peer)) {
                     out.add(new Effect.Send(grant.peer, CreditIssuer.LANE, new CreditRequest(grant.account.stream)));
                 }
             }

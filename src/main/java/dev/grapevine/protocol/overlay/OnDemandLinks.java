@@ -1,0 +1,106 @@
+package dev.grapevine.protocol.overlay;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.frame.OverlayFrame;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Effects;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+
+/**
+ * Opens and keeps the links that quorums and flow control need in partial-view mode. Callers repeat their demand for as
+ * long as it lasts, and {@link PartialView} releases the links once that ends.
+ */
+final class OnDemandLinks {
+
+    /** Leaves dials to the failure detector and the views, also while these hang in a partition. */
+    private static final int MAX_DIALS = PartialView.MAX_ASKED * 3 / 4;
+
+    private static final long REDIAL_NANOS = 1_000_000_000L;
+
+    private final RemoteMembers present;
+    private final OpenLinks links;
+    private final DialTargets targets;
+    private final PartialView view;
+    private final RandomGenerator random;
+    private final long renewalNanos;
+
+    Predicate<Origin> understandsKeep = peer -> true;
+
+    OnDemandLinks(
+            OverlaySettings settings,
+            RemoteMembers present,
+            OpenLinks links,
+            DialTargets targets,
+            PartialView view,
+            RandomGenerator random) {
+        this.present = present;
+        this.links = links;
+        this.targets = targets;
+        this.view = view;
+        this.random = random;
+        this.renewalNanos = settings.linkIdle().toNanos() / 4;
+    }
+
+    /** Demands a link to one member, and returns whether that needs a dial. */
+    boolean demand(Origin peer, long now, Effects out) {
+        OpenLink link = links.get(peer);
+        if (link != null) {
+            keep(link, now, out);
+            return false;
+        }
+        Member member = present.get(peer);
+        return member != null && freeDials() > 0 && dial(member, now);
+    }
+
+    /** Demands links to a number of members, and returns whether that needs dials. */
+    boolean demand(int peers, long now, Effects out) {
+        List<OpenLink> usable = links.select(link -> present.contains(link.origin()));
+        // A stable order, so that the links beyond the demand become idle.
+        usable.sort(Comparator.<OpenLink, Boolean>comparing(link -> !view.needs(link.origin()))
+                .thenComparingLong(link -> link.since - now));
+        usable.stream().limit(peers).forEach(link -> keep(link, now, out));
+        int missing = Math.min(peers - targets.asked(), present.size()) - usable.size();
+        int wanted = Math.min(missing, freeDials());
+        if (wanted <= 0) {
+            return false;
+        }
+        List<Member> members = present.all();
+        int first = random.nextInt(members.size());
+        int dialled = 0;
+        for (int i = 0; i < members.size() && dialled < wanted; i++) {
+            Member member = members.get((first + i) % members.size());
+            dialled += !links.isLinked(member.origin()) && dial(member, now) ? 1 : 0;
+        }
+        return dialled > 0;
+    }
+
+    private int freeDials() {
+        return Math.min(MAX_DIALS, view.maxLinks - links.size()) - targets.asked();
+    }
+
+    private boolean dial(Member member, long now) {
+        DialTarget target = targets.get(member.address());
+        boolean isBusy = target != null
+                && (target.asked
+                        || target.dialling
+                        || (target.failures > 0 && now - target.failedAt < REDIAL_NANOS)
+                        || (target.shortLinks > 1 && now - target.notBefore < 0));
+        return !isBusy && !links.isLinkedAt(member.address()) && view.reach(member, now);
+    }
+
+    void keep(OpenLink link, long now, Effects out) {
+        link.usedAt = now;
+        boolean isDue = link.keptAt == null || now - link.keptAt >= renewalNanos;
+        if (isDue && !link.released && !view.needs(link.origin())) {
+            link.keptAt = now;
+            if (understandsKeep.test(link.origin())) {
+                out.add(new Effect.Send(link.origin(), Lane.CONTROL, new OverlayFrame.Keep()));
+            }
+        }
+    }
+}

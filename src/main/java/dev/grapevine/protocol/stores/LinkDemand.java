@@ -1,0 +1,39 @@
+package dev.grapevine.protocol.stores;
+
+import java.util.function.IntSupplier;
+
+/** Collects how many peers the stores need links to. In partial-view mode, the overlay dials that many. */
+public final class LinkDemand {
+
+    /** After this wait, some of the linked peers are probably slow or have no vote. */
+    private static final long PATIENCE_NANOS = 500_000_000L;
+
+    private IntSupplier limit = () -> Integer.MAX_VALUE;
+    private int peers;
+
+    LinkDemand() {}
+
+    /** Sets the source of the most links that this member can have. */
+    public void setLimit(IntSupplier maxLinks) {
+        limit = maxLinks;
+    }
+
+    boolean isPossible(int links) {
+        return links <= limit.getAsInt();
+    }
+
+    /** Demands links with some to spare, and half as many again with each further {@link #PATIENCE_NANOS}. */
+    void add(int links, long waited) {
+        if (links > 0 && isPossible(links)) {
+            long spare = 1 + links / 16 + waited / PATIENCE_NANOS * links / 2;
+            peers = (int) Math.min(Integer.MAX_VALUE, Math.max(peers, links + spare));
+        }
+    }
+
+    /** Returns the largest demand since the last call. */
+    public int take() {
+        int demand = peers;
+        peers = 0;
+        return demand;
+    }
+}

@@ -1,0 +1,85 @@
+package dev.grapevine.protocol.topics.backpressure;
+
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.Capability;
+import dev.grapevine.protocol.step.PeerCapabilities;
+import dev.grapevine.protocol.topics.stream.Topology;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects publishers with the subscribers that limit them. In partial-view mode messages follow the trees, while credit
+ * takes a direct link that either side dials when it runs low.
+ */
+public final class RemoteSubscribers {
+
+    /** What a member has stated about its subscribers with backpressure of one stream or pattern. */
+    public record Terms(String stream, long leaseMillis) {}
+
+    /** The links that the overlay opens on demand. */
+    public interface Dialer {
+        /** Opens or keeps a link. */
+        void demand(Origin member);
+
+        int maxLinks();
+
+        int links();
+
+        int members();
+    }
+
+    private final Topology topology;
+    private final PeerCapabilities capabilities;
+
+    /** The number of index entries by stream and member. A member briefly has two while its terms change. */
+    private final Map<String, Map<Origin, Integer>> indexed = new HashMap<>();
+
+    private @Nullable Dialer dialer;
+
+    public RemoteSubscribers(Topology topology, PeerCapabilities capabilities) {
+        this.topology = topology;
+        this.capabilities = capabilities;
+    }
+
+    public void setDialer(Dialer links) {
+        dialer = links;
+    }
+
+    /** Counts an entry of the index, and returns whether the member still has one for the stream. */
+    public boolean update(Origin member, String stream, boolean isAdded) {
+        Map<Origin, Integer> members = indexed.computeIfAbsent(stream, first -> new HashMap<>());
+        if (members.merge(member, isAdded ? 1 : -1, Integer::sum) > 0) {
+            return true;
+        }
+        members.remove(member);
+        if (members.isEmpty()) {
+            indexed.remove(stream);
+        }
+        return false;
+    }
+
+    /** Returns whether a publisher can have links to all that may limit a stream. Default subscribers are not indexed. */
+    public boolean canLinkAll(String stream, boolean isStrict) {
+        return dialer != null
+                && (isStrict ? indexed.getOrDefault(stream, Map.of()).size() : dialer.members()) <= dialer.maxLinks();
+    }
+
+    public boolean isLinked(Origin peer) {
+        return topology.neighbours().contains(peer)
+                || (topology.isPartial() && capabilities.supports(peer, Capability.FLOW_CONTROL));
+    }
+
+    /** Returns whether no link is left for a peer. Waiting for its credit would then stall the publisher. */
+    public boolean isBeyondLimit(Origin peer) {
+        return dialer != null && !isLinked(peer) && dialer.links() >= dialer.maxLinks();
+    }
+
+    /** Opens or keeps the link to a peer, and returns whether it is open. */
+    public boolean reach(Origin peer) {
+        if (dialer != null) {
+            dialer.demand(peer);
+        }
+        return isLinked(peer);
+    }
+}

@@ -1,0 +1,280 @@
+package dev.grapevine.simulation;
+
+import static dev.grapevine.simulation.FlowScenario.KIB;
+import static dev.grapevine.simulation.FlowScenario.MIB;
+import static dev.grapevine.simulation.FlowScenario.burst;
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.LogLines;
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.protocol.NodeSettings;
+import dev.grapevine.queue.QueueOptions;
+import dev.grapevine.queue.WorkQueue;
+import dev.grapevine.replicated.Replicas;
+import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.request.RequestService;
+import dev.grapevine.simulation.FlowScenario.Reader;
+import dev.grapevine.topic.SubscriberOptions;
+import dev.grapevine.transport.LinkLimits;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** Features that need other members dial them, and release the links afterwards. */
+@NullMarked
+@Tag("ci")
+class PartialViewFeaturesTest {
+
+    private static final int MEMBERS = 24;
+    private static final int NEIGHBOURS = 4;
+    private static final Duration LIMIT = ofSeconds(5);
+    private static final SubscriberOptions PACED = SubscriberOptions.defaults().withBackpressure(ofMinutes(1));
+
+    private FlowScenario flow;
+    private SimulatedCluster cluster;
+
+    @Test
+    void aConfirmedWriteDialsAboutAsManyMembersAsItNeedsAndReleasesThem() {
+        start(builder -> builder.expectedMembers(MEMBERS));
+
+        for (Replicas rule : List.of(Replicas.to(9), Replicas.majority(), Replicas.all())) {
+            int needed = rule.of(MEMBERS, MEMBERS);
+            assertThat(flow.time(map(0).put("k", rule.toString(), rule, LIMIT))).isLessThan(ofMillis(100));
+
+            assertThat(all().filter(member -> rule.toString().equals(map(member).get("k"))))
+                    .hasSizeGreaterThanOrEqualTo(needed);
+            flow.pass(1);
+            assertThat(links(0)).isBetween(needed - 1, needed + 1);
+        }
+        flow.pass(15);
+        assertThat(links(0)).isLessThanOrEqualTo(2 * NEIGHBOURS);
+    }
+
+    @Test
+    void aMajorityWriteDialsFurtherMembersWhileSomeArePaused() {
+        start(builder -> builder.expectedMembers(MEMBERS));
+        flow.time(map(0).put("k", "before", Replicas.majority(), LIMIT));
+        flow.pass(1);
+        all().filter(member -> isLinked(0, member)).limit(6).forEach(member -> cluster.stall(member, LIMIT));
+
+        assertThat(flow.time(map(0).put("k", "after", Replicas.majority(), LIMIT)))
+                .isLessThan(ofSeconds(1));
+    }
+
+    @Test
+    void killedVotersAreRetired() {
+        start(builder -> builder.expectedMembers(3));
+        IntStream.range(14, MEMBERS).forEach(cluster::crash);
+        flow.pass(60);
+        IntStream.range(10, 14).forEach(cluster::crash);
+
+        assertThat(flow.time(map(0).put("k", "v", Replicas.majority(), LIMIT))).isLessThan(LIMIT);
+    }
+
+    @Test
+    void aWriteThatReadsItsWritesIsVisibleOnAllMembers() {
+        start(builder -> builder);
+
+        flow.time(map(0).withReadYourWrites().put("k", "v"));
+
+        assertThat(all()).allMatch(member -> map(member).containsKey("k"));
+    }
+
+    @Test
+    void callsThatNeedTooManyLinksNameMaxConnections() {
+        start(builder -> builder.links(LinkLimits.defaults().withMaxConnections(20)));
+
+        for (Mono<?> call : List.of(
+                map(0).put("k", "v", Replicas.all(), LIMIT),
+                map(0).caughtUp(Replicas.to(22), LIMIT),
+                cluster.node(0).leases(Replicas.all()).tryRun("lock", lease -> Mono.empty()))) {
+            assertThatThrownBy(() -> flow.time(call)).hasMessageContaining("grapevine.links.max-connections");
+            flow.pass(1);
+            assertThat(links(0)).isLessThanOrEqualTo(2 * NEIGHBOURS);
+        }
+        assertThat(map(MEMBERS - 1).get("k")).isEqualTo("v");
+    }
+
+    @Test
+    void fewMembersContendAlthoughAllLeadAndHaveTheSameSchedule() {
+        start(builder -> builder.expectedMembers(MEMBERS));
+        LeaderWorkload workload = new LeaderWorkload(cluster, Replicas.majority());
+
+        workload.pass(ofSeconds(60));
+        workload.crashLeader();
+        workload.pass(ofSeconds(30));
+
+        assertThat(workload.terms).isEqualTo(2);
+        assertThat(workload.withoutLeader).isLessThan(ofSeconds(13));
+        assertThat(workload.runs).hasSizeBetween(8, 9);
+        assertThat(workload.contenders).hasSizeBetween(2, 5);
+    }
+
+    @Test
+    void keyedJobsOfDifferentSendersRunInOrderWithoutWaitingForATimeout() {
+        start(builder -> builder);
+        List<String> done = new ArrayList<>();
+        flow.time(queue(20).work(job -> Mono.fromRunnable(() -> done.add(job.value()))));
+
+        flow.time(Flux.range(0, 4)
+                .concatMap(member -> queue(member).enqueue("" + member).then(flow.work(20_000)))
+                .then());
+        flow.pass(1);
+
+        assertThat(done).containsExactly("0", "1", "2", "3");
+    }
+
+    @Test
+    void theFirstCallOfAMemberFindsAllResponders() {
+        start(builder -> builder);
+        all().skip(1).forEach(member -> flow.time(service(member).serve(request -> Mono.just("pong"))));
+        flow.pass(5);
+
+        service(0).serve(request -> Mono.just("pong")).subscribe();
+
+        assertThat(cluster.await(service(0).requestAll("ping").count(), LIMIT)).isEqualTo(MEMBERS);
+    }
+
+    @Test
+    void aResponderCanBeCalledFromAnyMemberOnceItHasRegistered() {
+        start(builder -> builder);
+
+        for (int round = 0; round < 10; round++) {
+            String name = "service-" + round;
+            flow.time(service(round, name).serve(request -> Mono.just("pong")));
+
+            Flux<String> replies = Flux.range(0, MEMBERS)
+                    .flatMap(member -> service(member, name).request("ping"));
+            assertThat(cluster.await(replies.count(), LIMIT)).isEqualTo(MEMBERS);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, MEMBERS - 1})
+    void subscribersWithBackpressureLimitADistantPublisherFromItsFirstMessage(int subscribers) {
+        start(builder -> builder);
+        List<Reader> readers = distantFrom(0)
+                .limit(subscribers)
+                .mapToObj(member -> flow.read(flow.topic(member).with(PACED), 5_000))
+                .toList();
+        flow.pass(2);
+
+        flow.time(flow.topic(0).publishAll(burst(2_000, KIB)));
+
+        readers.forEach(reader -> reader.assertReceives(2_000));
+    }
+
+    @Test
+    void aSubscriberThatIsPausedUntilItsRemovalKeepsLimitingItsPublisher() {
+        start(builder -> builder);
+        int subscriber = distantFrom(0).findFirst().orElseThrow();
+        Reader reader = flow.read(flow.topic(subscriber).with(PACED), 5_000);
+        flow.pass(2);
+        flow.topic(0).publishAll(burst(3_000, KIB)).subscribe();
+        flow.pass(1);
+
+        cluster.stall(subscriber, ofSeconds(30));
+
+        reader.assertReceives(3_000);
+    }
+
+    @Test
+    void aKilledSubscriberReleasesItsPublisher() {
+        start(builder -> builder);
+        int subscriber = distantFrom(0).findFirst().orElseThrow();
+        flow.stuck(flow.topic(subscriber).with(PACED));
+        flow.pass(2);
+        flow.work(2_000_000).subscribe(due -> cluster.crash(subscriber));
+
+        assertThat(flow.time(flow.topic(0).publishAll(burst(1_000, KIB)))).isBetween(ofSeconds(2), LIMIT);
+    }
+
+    @Test
+    void aCancelledSubscriberNoLongerLimitsAPublisherOrIsDialled() {
+        start(builder -> builder);
+        int subscriber = distantFrom(0).findFirst().orElseThrow();
+        Reader reader = flow.stuck(flow.topic(subscriber).with(PACED));
+        flow.pass(2);
+        reader.dispose();
+        flow.pass(2);
+
+        assertThat(flow.time(flow.topic(0).publishAll(burst(200, KIB)))).isLessThan(ofMillis(100));
+        flow.pass(1);
+        assertThat(isLinked(0, subscriber)).isFalse();
+    }
+
+    @Test
+    void backpressureThatNeedsTooManyLinksFallsBackToTheBudgetAndNamesMaxConnections() {
+        start(builder -> builder.links(LinkLimits.defaults().withMaxConnections(20)));
+        List<Reader> readers = all().skip(1)
+                .mapToObj(member -> flow.read(flow.topic(member).with(PACED), 5_000))
+                .toList();
+        flow.pass(2);
+
+        List<String> lines = LogLines.of("dev.grapevine.runtime.topic.TopicChannel", () -> {
+            assertThat(flow.time(flow.topic(0).publishAll(burst(500, KIB)))).isLessThan(LIMIT);
+            readers.forEach(reader -> reader.assertAccountsFor(500));
+        });
+
+        assertThat(lines).isNotEmpty().doesNotHaveDuplicates().allMatch(line -> line.contains("maxConnections"));
+        assertThat(flow.peakBacklogBytes).isLessThanOrEqualTo(MIB);
+    }
+
+    /** Returns when only the links of the views remain. */
+    private void start(UnaryOperator<SimulatedClusterBuilder> customizer) {
+        flow = new FlowScenario(customizer.apply(SimulatedCluster.builder()
+                .members(MEMBERS)
+                .backlogBytes(MIB)
+                .settings(NodeSettings.defaults().withOverlay(overlay -> overlay.withMaxPeers(8)
+                        .withViews(views -> views.withViews(NEIGHBOURS, 12))))));
+        cluster = flow.cluster;
+        flow.pass(25);
+    }
+
+    private static IntStream all() {
+        return IntStream.range(0, MEMBERS);
+    }
+
+    private IntStream distantFrom(int member) {
+        return all().filter(other -> other != member && !isLinked(member, other));
+    }
+
+    private boolean isLinked(int member, int other) {
+        return cluster.node(member).links().stream()
+                .anyMatch(link -> link.peer().origin().equals(cluster.origin(other)));
+    }
+
+    private int links(int member) {
+        return cluster.node(member).links().size();
+    }
+
+    private ReplicatedMap<String, String> map(int member) {
+        return cluster.node(member).map("m", Codecs.utf8());
+    }
+
+    private WorkQueue<String> queue(int member) {
+        return cluster.node(member)
+                .queue("q", Codecs.utf8(), QueueOptions.<String>defaults().withKey(job -> "key"));
+    }
+
+    private RequestService<String, String> service(int member) {
+        return service(member, "ping");
+    }
+
+    private RequestService<String, String> service(int member, String name) {
+        return cluster.node(member).service(name, Codecs.utf8(), Codecs.utf8());
+    }
+}

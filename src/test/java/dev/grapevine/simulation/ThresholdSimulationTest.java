@@ -1,0 +1,155 @@
+package dev.grapevine.simulation;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.protocol.NodeSettings;
+import dev.grapevine.request.RequestService;
+import dev.grapevine.topic.Delivery;
+import dev.grapevine.topic.Message;
+import dev.grapevine.topic.Topic;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** A cluster crosses {@code maxPeers} while all members publish and call, on a network without faults. */
+@NullMarked
+@Tag("ci")
+class ThresholdSimulationTest {
+
+    private static final String NAME = "ThresholdSimulationTest";
+
+    @ParameterizedTest
+    @CsvSource({"24, 12, 16, 10", "24, 12, 16, 4", "24, 12, 8, 4", "24, 2, 16, 4"})
+    void membersThatStopTogetherLoseNoMessage(int before, int after, int maxPeers, int neighbours) {
+        Seeds.run(NAME, 20, seed -> {
+            Run run = new Run(seed, before, maxPeers, neighbours);
+
+            for (int member = after; member < before; member++) {
+                run.cluster.stop(member);
+                run.cluster.advance(ofMillis(seed % 2 == 0 ? 0 : seed * seed));
+            }
+            run.cluster.advance(ofSeconds(3));
+
+            run.assertNothingIsLost(after);
+        });
+    }
+
+    @Test
+    void membersThatJoinTogetherLoseNoMessage() {
+        Seeds.run(NAME, 10, seed -> {
+            Run run = new Run(seed, 12, 16, 4);
+
+            run.cluster.grow(24);
+            run.cluster.advance(ofSeconds(14));
+
+            run.assertNothingIsLost(12);
+        });
+    }
+
+    /** It knows too few members to leave the full mesh, while the others have not returned to it. */
+    @ParameterizedTest
+    @ValueSource(ints = {16, 13})
+    void aMemberThatJoinsJustBelowTheThresholdReceivesMessagesImmediately(int remaining) {
+        Seeds.run(NAME, 10, seed -> {
+            Run run = new Run(seed, 18, 16, 4);
+            IntStream.range(remaining, 18).forEach(run.cluster::stop);
+            run.cluster.advance(ofSeconds(3));
+
+            run.cluster.grow(19);
+            run.cluster.await(run.cluster.node(18).ready(), ofMinutes(1));
+            run.cluster.advance(ofSeconds(1));
+
+            assertThat(IntStream.range(0, remaining)).allMatch(publisher -> run.count(18, publisher) > 0);
+            run.assertNothingIsLost(remaining);
+        });
+    }
+
+    private static final class Run {
+        final SimulatedCluster cluster;
+        private final Map<Integer, Integer> accepted = new TreeMap<>();
+        private final Map<String, Integer> received = new TreeMap<>();
+        private final List<String> problems = new ArrayList<>();
+        private final Disposable.Composite load = Disposables.composite();
+
+        Run(long seed, int members, int maxPeers, int neighbours) {
+            cluster = SimulatedCluster.builder()
+                    .members(members)
+                    .seed(seed)
+                    .encoding(seed % 4 == 0)
+                    .latency(ofMillis(1), ofMillis(5))
+                    .settings(NodeSettings.defaults().withOverlay(overlay -> overlay.withMaxPeers(maxPeers)
+                            .withViews(views -> views.withViews(neighbours, 24))))
+                    .replay(Seeds.replay(NAME, seed))
+                    .start();
+            cluster.awaitMembership(ofMinutes(1));
+            cluster.advance(ofSeconds(15));
+            cluster.await(service(0).serve(request -> Mono.just("pong")), ofMinutes(1));
+            cluster.onStart((member, node) -> start(member));
+            cluster.advance(ofSeconds(1));
+        }
+
+        private RequestService<String, String> service(int member) {
+            return cluster.node(member).service("ping", Codecs.utf8(), Codecs.utf8());
+        }
+
+        private void start(int member) {
+            Topic<String> topic = cluster.node(member).topic("t", Codecs.utf8());
+            topic.deliveries().subscribe(delivery -> record(member, delivery));
+            load.add(every(50, member)
+                    .concatMap(tick ->
+                            topic.publish("" + member).doOnSuccess(done -> accepted.merge(member, 1, Integer::sum)))
+                    .onErrorComplete(IllegalStateException.class)
+                    .subscribe());
+            load.add(every(700, member)
+                    .flatMap(tick -> service(member).request("ping"))
+                    .onErrorComplete(IllegalStateException.class)
+                    .subscribe(null, error -> problems.add(member + ": " + error)));
+        }
+
+        private Flux<Long> every(int millis, int member) {
+            return cluster.node(member)
+                    .ready()
+                    .thenMany(Flux.interval(ofMillis(millis), cluster.scheduler()))
+                    .onBackpressureDrop();
+        }
+
+        private void record(int member, Delivery<String> delivery) {
+            if (delivery instanceof Message<String> message) {
+                received.merge(member + "/" + message.value(), 1, Integer::sum);
+            }
+        }
+
+        int count(int receiver, int publisher) {
+            return received.getOrDefault(receiver + "/" + publisher, 0);
+        }
+
+        /** Checks the first members, which have been present all the time. */
+        void assertNothingIsLost(int receivers) {
+            load.dispose();
+            cluster.advance(ofSeconds(30));
+            accepted.forEach((publisher, sent) -> IntStream.range(0, receivers)
+                    .filter(receiver -> count(receiver, publisher) != sent)
+                    .forEach(receiver -> problems.add(
+                            receiver + " has " + count(receiver, publisher) + " of " + sent + " from " + publisher)));
+
+            assertThat(accepted).hasSize(cluster.size());
+            assertThat(problems).isEmpty();
+        }
+    }
+}
