@@ -18,7 +18,7 @@ import java.util.List;
  * @param diverged the sorted names of the maps whose local content differs from a peer's although both have applied the
  *     same operations; at most {@value #MAX_DIVERGED}. Any entry indicates a fault
  * @param relayed the sorted members that have no direct link to this node, for example because of a firewall or NAT, so
- *     that their traffic is relayed. Empty in partial-view mode, where that is the norm
+ *     that their traffic is relayed. In partial-view mode, only those that it has needed
  * @param clocksAhead the members whose wall clocks are ahead of this node's by more than
  *     {@code AntiEntropySettings.maxDrift} (60 s), judged by their map writes in the last minute. Many entries suggest
  *     that the local clock is behind

@@ -409,6 +409,7 @@ public final class NodeCore {
         return overlay.isPartial()
                 && !member.equals(self)
                 && !linked.contains(member)
+                && !relays.hasRoute(member)
                 && swim.status(member) == MemberStatus.ALIVE;
     }
 
@@ -482,14 +483,17 @@ public final class NodeCore {
         swim.tick(now, fromSwim(now));
         links.tick(peer -> swim.ping(peer, out));
         if (overlay.isPartial()) {
-            links.removeUnlinked();
+            links.removeUnlinked(relays::hasRoute);
         }
         overlay.tick(now, out);
         topics.reachPublishers(swim.present(), now, this::reachOrEmit);
         topics.tick(now, out);
         topics.rest(swim.isCalm(), now, out);
         tailLoss.check(swim.present().keySet(), linked, now.nanos());
-        health.relayed(relays.tick(overlay.isPartial() ? Map.of() : swim.present(), now, out));
+        health.relayed(
+                overlay.isPartial()
+                        ? relays.tickOnDemand(overlay.unreached(now), swim.present(), now, out)
+                        : relays.tick(swim.present(), now, out));
         stores.tick(now, out);
         stores.checkConfirmations(swim.present().keySet(), now, out);
         stores.pruneOrigins(swim.present().keySet(), now, out);
@@ -600,7 +604,10 @@ public final class NodeCore {
         rumors.linkDown(peer);
         overlay.linkDown(peer, cause, now, out);
         notifyNeighbours(now);
-        if (member == null || overlay.isPartial()) {
+        if (overlay.isPartial() && !isRelayed) {
+            topics.linkDown(peer, now, out); // an earlier route has made it a neighbour outside the views
+        }
+        if (member == null || (overlay.isPartial() && !isRelayed)) {
             links.remove(peer);
         } else {
             links.linkDown(member);
@@ -660,6 +667,7 @@ public final class NodeCore {
     /** The sink of the cores that ask for temporary links. */
     private void reachOrEmit(Effect effect) {
         if (effect instanceof Effect.LinkWanted wanted) {
+            overlay.expect(wanted.member().origin(), latest);
             overlay.reach(wanted.member(), latest, out);
         } else {
             monitor.seen(effect, latest);
@@ -771,6 +779,7 @@ public final class NodeCore {
     private final class CreditDialer implements RemoteSubscribers.Dialer {
         @Override
         public void demand(Origin member) {
+            overlay.expect(member, latest);
             overlay.demand(member, latest, out);
         }
 
@@ -798,6 +807,11 @@ public final class NodeCore {
             stores.greet(member.origin(), latest, out);
             stores.linkUp(member.origin(), latest, out);
             calls.linkUp(member, true);
+        }
+
+        @Override
+        public void demand(Origin member) {
+            overlay.demand(member, latest, out);
         }
 
         @Override

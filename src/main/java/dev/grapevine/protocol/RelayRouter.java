@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * NAT. In a full mesh every publisher sends directly to every member, so two such members would never receive each
  * other's messages. A route goes through a peer that is linked to both. Candidate relays are tried in turn.
  *
- * <p>In partial-view mode messages are forwarded anyway, so no routes are used.
+ * <p>In partial-view mode a route replaces a link on demand that cannot be dialled, and its relay dials the other end.
  */
 final class RelayRouter {
 
@@ -37,6 +38,9 @@ final class RelayRouter {
         void opened(Member member);
 
         void closed(Origin member);
+
+        /** Opens or keeps a link in partial-view mode. */
+        void demand(Origin member);
 
         void received(Origin sender, Frame frame);
 
@@ -76,6 +80,7 @@ final class RelayRouter {
     private final Map<Origin, String> zones = new HashMap<>();
 
     private final TreeMap<Origin, Route> routes = new TreeMap<>();
+    private int triesPerRelay = 1;
 
     /**
      * Creates a router without routes.
@@ -188,13 +193,40 @@ final class RelayRouter {
     /**
      * Maintains a route to every present member without a working link.
      *
-     * @param present the members to reach; empty in partial-view mode
+     * @param present the members to reach
      * @return the members that are currently reached through a relay
      */
     List<Member> tick(Map<Origin, Member> present, Time now, Effects out) {
         if (routes.isEmpty() && linked.size() >= present.size() - (present.containsKey(self) ? 1 : 0)) {
             return List.of();
         }
+        triesPerRelay = 1;
+        return maintain(present, LINK_GRACE_NANOS, now, out);
+    }
+
+    /** Like {@link #tick} for partial-view mode. An open route lasts until its member can be dialled again. */
+    List<Member> tickOnDemand(List<Origin> unreached, Map<Origin, Member> present, Time now, Effects out) {
+        if (routes.isEmpty() && unreached.isEmpty()) {
+            return List.of();
+        }
+        List<Origin> open = routes.keySet().stream().filter(this::isOpen).toList();
+        long second = Math.floorDiv(now.nanos(), HEARTBEAT_NANOS);
+        if (!open.isEmpty()) { // one at a time, since each dial may hang
+            listener.demand(open.get(Math.floorMod(second, open.size())));
+        }
+        Map<Origin, Member> wanted = new TreeMap<>();
+        Stream.concat(open.stream(), unreached.stream())
+                .forEach(member -> wanted.computeIfAbsent(member, present::get));
+        triesPerRelay = 2; // the first makes it dial
+        return maintain(wanted, 0, now, out);
+    }
+
+    /** Returns whether a route to the member is open or being sought. */
+    boolean hasRoute(Origin member) {
+        return routes.containsKey(member);
+    }
+
+    private List<Member> maintain(Map<Origin, Member> present, long grace, Time now, Effects out) {
         List<Origin> gone = routes.keySet().stream()
                 .filter(member -> !present.containsKey(member) && !isDeparting(member))
                 .toList();
@@ -202,7 +234,7 @@ final class RelayRouter {
         for (Member member : present.values()) {
             Origin origin = member.origin();
             if (!origin.equals(self) && !linked.contains(origin) && !routes.containsKey(origin)) {
-                routes.put(origin, new Route(now.nanos() + LINK_GRACE_NANOS));
+                routes.put(origin, new Route(now.nanos() + grace));
                 links.linkDown(member);
             }
         }
@@ -263,7 +295,7 @@ final class RelayRouter {
 
         // Both ends start with the same relay.
         int first = Math.floorMod(self.hashCode() + member.hashCode(), all.size());
-        return all.get((first + route.tries++) % all.size());
+        return all.get((first + route.tries++ / triesPerRelay) % all.size());
     }
 
     private void close(Origin member, Route route, Time now, Effects out) {
@@ -367,6 +399,10 @@ final class RelayRouter {
         // them.
         boolean isPush = relayed.lane() == Lane.DATA && relayed.frame() instanceof DisseminationFrame.Pushed;
         for (Origin receiver : relayed.to()) {
+            if (isFailoverHeartbeat(relayed)) {
+                listener.demand(relayed.sender());
+                listener.demand(receiver);
+            }
             if (linked.contains(receiver)
                     && !(isPush && links.isDoubtful(receiver))
                     && !receiver.equals(relayed.sender())) {

@@ -59,6 +59,9 @@ class RelayRouterTest {
 
     private static final class TopicsOnly implements RelayRouter.Listener {
         @Override
+        public void demand(Origin member) {}
+
+        @Override
         public void opened(Member member) {
             throw new AssertionError("The route of an older release was opened for stores and calls");
         }

@@ -11,6 +11,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.LogLines;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.lease.Schedule;
+import dev.grapevine.membership.LinkState;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.WorkQueue;
@@ -23,6 +25,7 @@ import dev.grapevine.transport.LinkLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
@@ -32,6 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 
 /** Features that need other members dial them, and release the links afterwards. */
 @NullMarked
@@ -72,6 +76,50 @@ class PartialViewFeaturesTest {
 
         assertThat(flow.time(map(0).put("k", "after", Replicas.majority(), LIMIT)))
                 .isLessThan(ofSeconds(1));
+    }
+
+    @Test
+    void callsJobsAndCreditReachAMemberThatCannotBeDialledThroughARelay() {
+        start(builder -> builder);
+        List<Integer> cut = distantFrom(0).limit(4).boxed().toList();
+        Partition firewall = cluster.partition(Set.of(0), Set.copyOf(cut));
+        Reader reader = flow.read(flow.topic(cut.get(0)).with(PACED), 1_000);
+        Sinks.Empty<Void> done = Sinks.empty();
+        flow.time(queue(cut.get(1)).work(job -> Mono.fromRunnable(done::tryEmitEmpty)));
+        flow.pass(2);
+
+        assertThat(flow.time(flow.topic(0).publishAll(burst(2_000, KIB)))).isLessThan(ofSeconds(8));
+        reader.assertReceives(2_000);
+        assertThat(flow.time(queue(0).enqueue("job").then(done.asMono()))).isLessThan(LIMIT);
+        flow.time(map(0).put("k", "v", Replicas.all(), LIMIT));
+
+        firewall.heal();
+        flow.pass(40);
+        assertThat(cluster.node(0).links())
+                .hasSizeLessThanOrEqualTo(2 * NEIGHBOURS)
+                .allMatch(link -> link.state() == LinkState.HEALTHY);
+        flow.time(flow.topic(0).publishAll(burst(100, KIB)));
+        reader.assertReceives(2_100);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, MEMBERS})
+    void aFrequentTaskThatFailsSkipsNoRunAndMovesToAnotherMember(int members) {
+        start(builder -> builder);
+        List<Integer> runners = new ArrayList<>();
+        all().limit(members).forEach(member -> cluster.node(member)
+                .leases(Replicas.all())
+                .schedule("task", Schedule.fixedRate(ofMillis(500)), (lease, planned) -> {
+                    runners.add(member);
+                    return member == runners.get(0) ? Mono.error(new IllegalStateException("broken")) : Mono.empty();
+                })
+                .subscribe());
+        cluster.runUntil(() -> !runners.isEmpty(), ofMinutes(1));
+
+        flow.pass(10);
+
+        assertThat(runners).hasSizeBetween(20, 21);
+        assertThat(runners.get(19).equals(runners.get(0))).isEqualTo(members == 1);
     }
 
     @Test

@@ -112,9 +112,9 @@ public final class LinkMonitor {
         }
     }
 
-    /** Forgets the peers without a connection, which is normal in partial-view mode. */
-    public void removeUnlinked() {
-        peers.values().removeIf(peer -> !peer.isLinked);
+    /** Forgets the peers without a connection or a route, which is normal in partial-view mode. */
+    public void removeUnlinked(Predicate<Origin> hasRoute) {
+        peers.values().removeIf(peer -> !peer.isLinked && !hasRoute.test(peer.member.origin()));
     }
 
     public void setRelayed(Member member, boolean isRelayed) {

@@ -7,7 +7,9 @@ import dev.grapevine.protocol.frame.OverlayFrame;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
@@ -21,6 +23,14 @@ final class OnDemandLinks {
     private static final int MAX_DIALS = PartialView.MAX_ASKED * 3 / 4;
 
     private static final long REDIAL_NANOS = 1_000_000_000L;
+
+    /** A member that no dial has reached between these times after the first needs a relay. */
+    private static final long MIN_UNREACHED_NANOS = 2_000_000_000L;
+
+    private static final long MAX_UNREACHED_NANOS = 12_000_000_000L;
+
+    /** When each member that has not been reached since was first dialled. */
+    private final Map<Origin, Long> dialledAt = new LinkedHashMap<>();
 
     private final RemoteMembers present;
     private final OpenLinks links;
@@ -74,7 +84,10 @@ final class OnDemandLinks {
         int dialled = 0;
         for (int i = 0; i < members.size() && dialled < wanted; i++) {
             Member member = members.get((first + i) % members.size());
-            dialled += !links.isLinked(member.origin()) && dial(member, now) ? 1 : 0;
+            if (!links.isLinked(member.origin())) {
+                expect(member.origin(), now);
+                dialled += dial(member, now) ? 1 : 0;
+            }
         }
         return dialled > 0;
     }
@@ -91,6 +104,23 @@ final class OnDemandLinks {
                         || (target.failures > 0 && now - target.failedAt < REDIAL_NANOS)
                         || (target.shortLinks > 1 && now - target.notBefore < 0));
         return !isBusy && !links.isLinkedAt(member.address()) && view.reach(member, now);
+    }
+
+    /** Records that a member is being dialled for a call. */
+    void expect(Origin member, long now) {
+        dialledAt.putIfAbsent(member, now);
+    }
+
+    /** Returns the members that are needed, but do not answer a dial. */
+    List<Origin> unreached(long now) {
+        dialledAt
+                .entrySet()
+                .removeIf(dial -> links.isLinked(dial.getKey()) || now - dial.getValue() > MAX_UNREACHED_NANOS);
+        return dialledAt.isEmpty()
+                ? List.of()
+                : dialledAt.keySet().stream()
+                        .filter(member -> now - dialledAt.get(member) >= MIN_UNREACHED_NANOS)
+                        .toList();
     }
 
     void keep(OpenLink link, long now, Effects out) {

@@ -449,6 +449,18 @@ public final class OverlayCore {
         }
     }
 
+    /** Records that a member is being dialled for this member's own traffic, which a relay could carry instead. */
+    public void expect(Origin member, Time now) {
+        if (view.isActive() && links.size() < view.maxLinks) {
+            onDemand.expect(member, now.nanos());
+        }
+    }
+
+    /** Returns the members that are needed in partial-view mode, but do not answer a dial. */
+    public List<Origin> unreached(Time now) {
+        return onDemand.unreached(now.nanos());
+    }
+
     /** Like {@link #demand(Origin, Time, Effects)}, for a number of any members. */
     public void demand(int members, Time now, Effects out) {
         if (view.isActive() && members > 0 && onDemand.demand(members, now.nanos(), out)) {

@@ -66,6 +66,10 @@ final class TaskRunner {
     private volatile @Nullable Long replannedAt;
     private volatile @Nullable Instant missed;
     private volatile long heldToken;
+
+    /** The member whose run had failed when this one's last contention delay began. A frequent task runs again meanwhile. */
+    private volatile @Nullable String failingRunner;
+
     private volatile boolean hasFailed;
     private volatile boolean isFailing;
     private volatile boolean isAhead;
@@ -123,19 +127,28 @@ final class TaskRunner {
             return attempt;
         }
         return pause(delay, repeats ? next : null)
+                .doOnComplete(() -> failingRunner = failedOn(last))
                 .thenMany(Flux.defer(
                         () -> Objects.equals(last, history.latest()) && !runtime.hasResigned() && !runtime.isHeld(id)
                                 ? attempt
                                 : Flux.empty()));
     }
 
-    /** In partial-view mode the task stays with one member, on time. The others step in only if it does not run it. */
+    private static @Nullable String failedOn(@Nullable TaskRecord run) {
+        return run != null && run.status() == Status.FAILED ? run.member() : null;
+    }
+
+    /** In partial-view mode the task stays with one member, on time. The others step in only if it fails or is late. */
     private Duration contentionDelay(@Nullable TaskRecord last) {
         int members = node.partialViewSize();
-        if (members == 0 || (last != null && last.token() == heldToken && !hasFailed)) {
+        String failed = failedOn(last);
+        boolean keepsFailing = failed != null && failed.equals(failingRunner);
+        failingRunner = null;
+        if (members == 0 || keepsFailing || (last != null && last.token() == heldToken)) {
             return Duration.ZERO;
         }
         boolean hasRunner = last != null
+                && failed == null
                 && (last.member().isEmpty()
                         || node.members().stream().map(Member::name).anyMatch(last.member()::equals));
         Duration delay = (hasRunner ? HEAD_START : Duration.ZERO)
