@@ -45,6 +45,7 @@ class LeaseSimulationTest {
 
     @ParameterizedTest
     @EnumSource(names = {"PARTIAL", "CROSSING"})
+    @Tag("full")
     void allKeepsThePromisesBeyondAFullMesh(OverlayMode mode) {
         Seeds.run("LeaseSimulationTest", 10, seed -> new LeaseScenario(seed, Replicas.all(), false, mode).run());
     }

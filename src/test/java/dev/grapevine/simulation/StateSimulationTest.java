@@ -45,7 +45,7 @@ class StateSimulationTest {
 
     @ParameterizedTest
     @EnumSource(names = {"PARTIAL", "CROSSING"})
-    @Tag("ci")
+    @Tag("full")
     void majoritiesHoldThroughDeploysBeyondAFullMesh(OverlayMode mode) {
         Seeds.run("StateSimulationTest", 10, seed -> new DeploymentScenario(seed, mode).run());
     }

@@ -14,6 +14,7 @@ import dev.grapevine.topic.Topic;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
@@ -51,6 +52,7 @@ class ThresholdSimulationTest {
     }
 
     @Test
+    @Tag("full")
     void membersThatJoinTogetherLoseNoMessage() {
         Seeds.run(NAME, 10, seed -> {
             Run run = new Run(seed, 12, 16, 4);
@@ -77,6 +79,31 @@ class ThresholdSimulationTest {
 
             assertThat(IntStream.range(0, remaining)).allMatch(publisher -> run.count(18, publisher) > 0);
             run.assertNothingIsLost(remaining);
+        });
+    }
+
+    @Test
+    @Tag("full")
+    void twoMembersThatReturnFromAPartitionFindNeighboursAmongFullViews() {
+        Seeds.run(NAME, 20, seed -> {
+            Run run = new Run(seed, 9, 4, 4);
+            run.cluster.partition(Set.of(7, 8), Set.of(0, 1, 2, 3, 4, 5, 6));
+            run.cluster.advance(ofSeconds(30));
+            for (int member = 0; member < 7; member++) {
+                run.cluster.stop(member);
+                run.cluster.advance(ofSeconds(1));
+                run.cluster.crash(member);
+                run.cluster.restart(member);
+                run.cluster.advance(ofSeconds(2));
+            }
+            run.cluster.heal();
+            run.cluster.awaitMembership(ofMinutes(1));
+            run.cluster.advance(ofSeconds(15));
+            int before = run.count(8, 0);
+
+            run.cluster.advance(ofSeconds(2));
+
+            assertThat(run.count(8, 0)).isGreaterThan(before + 20);
         });
     }
 

@@ -37,6 +37,7 @@ class VoterSimulationTest {
 
     @ParameterizedTest
     @EnumSource(names = {"PARTIAL", "CROSSING"})
+    @Tag("full")
     void majorityReadsSeeEveryConfirmedWriteBeyondAFullMesh(OverlayMode mode) {
         Seeds.run("VoterSimulationTest", 20, seed -> new Run(seed, mode).play());
     }

@@ -58,7 +58,8 @@ final class MemberChangeHandler {
 
     void changed(Member member, MemberStatus status, long now) {
         if (status.isPresent()) {
-            if (lost.contains(member.origin())) {
+            // The other side of a partition may have been deployed meanwhile.
+            if (!lost.isEmpty() && !present.contains(member.origin())) {
                 view.returned(now);
             }
             lost.replaced(member);

@@ -202,7 +202,15 @@ final class NeighbourRequester {
         request.sent = true;
         request.since = now;
         boolean enters = joining && !request.evicts;
-        send(peer, enters ? new Join() : new Neighbour(request.evicts || active.size() == 0), out);
+        send(peer, enters ? new Join() : new Neighbour(request.evicts || mayBeIsolated()), out);
+    }
+
+    /**
+     * A few members that hold only each other, as after a partition, are refused by all full views. One missing neighbour
+     * is no reason to insist, or each evicted member would evict another.
+     */
+    private boolean mayBeIsolated() {
+        return active.size() == 0 || (failures >= settings.activeView() && active.size() < settings.activeView() - 1);
     }
 
     private static void send(Origin peer, OverlayFrame frame, Effects out) {

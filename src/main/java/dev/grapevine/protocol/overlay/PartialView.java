@@ -182,7 +182,7 @@ final class PartialView {
     }
 
     /**
-     * Counts a lost member that is present again. If many return, a partition has healed, and an early renewal connects
+     * Counts a lost member that is present again, or may have been replaced. If many return, a partition has healed, and an early renewal connects
      * the two sides, whose views contain only their own members.
      */
     void returned(long now) {
