@@ -118,8 +118,9 @@ final class OnDemandLinks {
                 .removeIf(dial -> links.isLinked(dial.getKey()) || now - dial.getValue() > MAX_UNREACHED_NANOS);
         return dialledAt.isEmpty()
                 ? List.of()
-                : dialledAt.keySet().stream()
-                        .filter(member -> now - dialledAt.get(member) >= MIN_UNREACHED_NANOS)
+                : dialledAt.entrySet().stream()
+                        .filter(dial -> now - dial.getValue() >= MIN_UNREACHED_NANOS)
+                        .map(Map.Entry::getKey)
                         .toList();
     }
 
