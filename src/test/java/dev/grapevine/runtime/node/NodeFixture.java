@@ -94,7 +94,10 @@ final class NodeFixture {
     }
 
     private Transport transport() {
-        return answering(Transport.class, eventLoop);
+        return (Transport) Proxy.newProxyInstance(
+                Transport.class.getClassLoader(),
+                new Class<?>[] {Transport.class},
+                (proxy, method, arguments) -> method.getName().equals("limits") ? LinkLimits.defaults() : eventLoop);
     }
 
     private static <T> T answering(Class<T> type, Object result) {
