@@ -39,6 +39,7 @@ class LeaseSimulationTest {
 
     @ParameterizedTest
     @EnumSource(names = {"PARTIAL", "CROSSING"})
+    @Tag("full")
     void aMajorityKeepsThePromisesBeyondAFullMesh(OverlayMode mode) {
         Seeds.run("LeaseSimulationTest", 20, seed -> new LeaseScenario(seed, Replicas.majority(), true, mode).run());
     }

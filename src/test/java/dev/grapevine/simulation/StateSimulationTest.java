@@ -38,7 +38,7 @@ class StateSimulationTest {
 
     @ParameterizedTest
     @EnumSource(names = {"PARTIAL", "CROSSING"})
-    @Tag("ci")
+    @Tag("full")
     void confirmedOperationsKeepTheirOrderBeyondAFullMesh(OverlayMode mode) {
         Seeds.run("StateSimulationTest", 10, seed -> new Scenario(seed, mode).run());
     }
