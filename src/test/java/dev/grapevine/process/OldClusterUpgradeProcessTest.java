@@ -160,7 +160,11 @@ class OldClusterUpgradeProcessTest {
                 .filteredOn(store -> store.store().equals(UpgradedMember.MAP))
                 .extracting(store -> (long) store.state().entries().size())
                 .containsExactly(1 + calls);
-        assertThat(PastWriters.listedIn(directory).values()).hasSize(7).allMatch(writers -> writers > restarts);
+        // The counts of running jobs have no past writers, and exist only if a job ran while they were sampled.
+        assertThat(PastWriters.listedIn(directory).entrySet())
+                .filteredOn(store -> !store.getKey().contains("grapevine.workers"))
+                .hasSize(7)
+                .allMatch(store -> store.getValue() > restarts);
     }
 
     private Path directory(int index) {
