@@ -9,6 +9,7 @@ import dev.grapevine.storage.SyncPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,7 +25,7 @@ class CrashingJobTest {
     private static final Duration SECOND = Duration.ofSeconds(1);
 
     @ParameterizedTest
-    @CsvSource({"2, 15, false", "2, 200, false", "3, 120, false", "2, 15, true", "3, 120, true"})
+    @CsvSource({"2, 15, false", "2, 420, false", "3, 120, false", "2, 15, true", "2, 420, true", "3, 120, true"})
     void theDataSurvivesUntilTheJobHasEnded(int members, int restartSeconds, boolean isSent) {
         JobCluster jobs = new JobCluster(members);
         SimulatedCluster cluster = jobs.cluster;
@@ -45,7 +46,7 @@ class CrashingJobTest {
         (isSent ? jobs.queue(0).send("huge") : jobs.queue(1).enqueue("huge"))
                 .onErrorComplete()
                 .subscribe();
-        cluster.advance(SECOND.multipliedBy(4 * restartSeconds + 150));
+        cluster.advance(SECOND.multipliedBy((isSent ? 5 : 4) * restartSeconds + 150));
 
         assertThat(crashed).hasSizeBetween(isSent ? 2 : 4, isSent ? 5 : 4);
         assertDataSurvived(jobs, members, isSent ? 0 : 1);
@@ -56,7 +57,7 @@ class CrashingJobTest {
     @CsvSource({"2, 30, 60, false", "2, 10, 15, false", "3, 30, 15, false", "3, 10, 60, false", "2, 30, 60, true"})
     void theDataSurvivesAJobThatShutsItsWorkersDown(int members, int grace, int restartSeconds, boolean isSent) {
         JobCluster jobs = new JobCluster(members);
-        List<Integer> ended = submitExitingJob(jobs, grace, restartSeconds, isSent);
+        List<Integer> ended = submitExitingJob(jobs, grace, ends -> restartSeconds, isSent);
 
         List<String> lines = LogLines.of(
                 "dev.grapevine.runtime.call.JobReporter", () -> jobs.cluster.advance(Duration.ofMinutes(30)));
@@ -70,20 +71,33 @@ class CrashingJobTest {
     }
 
     @Test
-    @Tag("full")
-    void aJobThatShutsItsWorkersDownForADayBecomesADeadLetter() {
+    void theDataSurvivesAnExitingJobWhileRestartsBackOff() {
         JobCluster jobs = new JobCluster(2);
-        List<Integer> ended = submitExitingJob(jobs, 30, 60, false);
+        List<Integer> ended = submitExitingJob(jobs, 30, ends -> ends <= 2 ? 40 : 420, false);
+
+        jobs.cluster.runUntil(() -> ended.size() == 5, Duration.ofHours(1));
+
+        assertThat(jobs.cluster.node(ended.get(4)).map("carts", Codecs.utf8()).get("ada"))
+                .isEqualTo("apples");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 30, 60", "2, 10, 15", "3, 30, 15", "3, 10, 60"})
+    @Tag("full")
+    void aJobThatShutsItsWorkersDownForADayBecomesADeadLetter(int members, int grace, int restartSeconds) {
+        JobCluster jobs = new JobCluster(members);
+        List<Integer> ended = submitExitingJob(jobs, grace, ends -> restartSeconds, false);
 
         jobs.cluster.advance(Duration.ofHours(28));
 
-        assertThat(ended).hasSizeBetween(32, 35);
-        assertDataSurvived(jobs, 2, 1);
+        assertThat(ended).hasSizeBetween(32, 29 + 3 * members);
+        assertDataSurvived(jobs, members, 1);
         assertThat(jobs.await(jobs.queue(0).deadJobs().single()).error()).contains("shut down");
     }
 
     /** Returns the members that the job ends from now on. */
-    private static List<Integer> submitExitingJob(JobCluster jobs, int grace, int restartSeconds, boolean isSent) {
+    private static List<Integer> submitExitingJob(
+            JobCluster jobs, int grace, IntUnaryOperator restartSeconds, boolean isSent) {
         SimulatedCluster cluster = jobs.cluster;
         List<Integer> ended = new ArrayList<>();
         jobs.await(cluster.node(0).map("carts", Codecs.utf8()).put("ada", "apples"));
@@ -92,7 +106,8 @@ class CrashingJobTest {
                     ended.add(member);
                     jobs.sleep(SECOND).then(node.stop()).subscribe();
                     jobs.sleep(SECOND.multipliedBy(grace)).subscribe(due -> cluster.crash(member));
-                    jobs.sleep(SECOND.multipliedBy(grace + restartSeconds)).subscribe(due -> cluster.replace(member));
+                    jobs.sleep(SECOND.multipliedBy(grace + restartSeconds.applyAsInt(ended.size())))
+                            .subscribe(due -> cluster.replace(member));
                     return Mono.never();
                 })
                 .delaySubscription(jobs.sleep(SECOND.multipliedBy(member == 0 ? 2 : 0)))
@@ -155,7 +170,7 @@ class CrashingJobTest {
     }
 
     @Test
-    void theLastMemberRunsOtherJobsImmediatelyAndTheSuspectsAfterFiveMinutes() {
+    void theLastMemberRunsOtherJobsImmediatelyAndTheSuspectsAfterTwelveMinutes() {
         JobCluster jobs = new JobCluster(2);
         Duration lostAt = loseWorker(jobs);
 
@@ -164,10 +179,10 @@ class CrashingJobTest {
             jobs.await(jobs.queue(0).enqueue("other"));
             jobs.cluster.advance(SECOND);
             assertThat(jobs.done).containsExactly("other");
-            jobs.until(() -> jobs.done.size() == 3);
+            jobs.cluster.runUntil(() -> jobs.done.size() == 3, Duration.ofMinutes(15));
         });
 
-        assertThat(jobs.cluster.time().minus(lostAt)).isBetween(Duration.ofSeconds(300), Duration.ofSeconds(330));
+        assertThat(jobs.cluster.time().minus(lostAt)).isBetween(Duration.ofSeconds(720), Duration.ofSeconds(750));
         assertThat(lines).singleElement().asString().contains("queue 'mails'", "last copy");
     }
 

@@ -239,7 +239,7 @@ public final class CallRuntime {
                 "whose workers cannot decode some of them; start a worker with the sender's version and codec";
             case LAST_COPY ->
                 "because they may have crashed a member, and their worker holds the last copy of the cluster's data."
-                        + " They start when another member is ready, or after 5 minutes";
+                        + " They start when another member is ready, or after at most 12 minutes";
         };
     }
 
