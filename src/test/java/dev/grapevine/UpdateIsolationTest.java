@@ -6,14 +6,14 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -86,12 +86,13 @@ class UpdateIsolationTest extends LoopbackNodes {
     }
 
     @Test
-    void aFunctionMayStartAnUpdateAsAFuture() {
+    @Tag("ci")
+    void aSlowFunctionMayStartAnUpdateAsAFuture() {
         AtomicReference<CompletableFuture<String>> nested = new AtomicReference<>();
 
         map.update("a", value -> {
                     nested.set(map.update("a", this::add).toFuture().thenApply(String::trim));
-                    return join(Mono.just("outer").delayElement(Duration.ofMillis(50)));
+                    return join(Mono.just("outer").delayElement(Duration.ofSeconds(2)));
                 })
                 .block(PATIENCE);
 
@@ -114,31 +115,49 @@ class UpdateIsolationTest extends LoopbackNodes {
     }
 
     @Test
-    @Tag("ci")
-    void waitingForAnUpdateOfItsOwnKeyThroughAFutureOrAnotherThreadFails() {
-        List<Supplier<String>> waits = List.of(
-                () -> join(map.update("a", this::add)),
-                () -> join(map.update("a", this::add).map(String::trim).timeout(PATIENCE)),
-                () -> Mono.fromFuture(map.update("a", this::add).toFuture()).block(PATIENCE),
-                () -> map.update("a", this::add).share().block(PATIENCE),
-                () -> map.update("a", this::add)
-                        .timeout(PATIENCE)
-                        .flux()
-                        .toStream()
-                        .toList()
-                        .get(0),
-                () -> join(other.update("b", value -> join(map.update("a", this::add)))),
-                () -> map.update("a", this::add)
-                        .subscribeOn(Schedulers.boundedElastic())
-                        .block(PATIENCE));
+    void joiningAnUpdateOfItsOwnKeyFailsWithoutALongWait() {
+        assertEachFails(
+                Duration.ofSeconds(10),
+                List.of(
+                        key -> join(map.update(key, this::add)),
+                        key -> join(map.update(key, this::add).map(String::trim).timeout(PATIENCE)),
+                        key -> join(other.update("b", value -> join(map.update(key, this::add))))));
+    }
 
-        for (Supplier<String> wait : waits) {
-            assertThat(map.update("a", value -> wait.get()).toFuture())
-                    .failsWithin(PATIENCE)
+    @Test
+    @Tag("ci")
+    void anyOtherWaitForAnUpdateOfItsOwnKeyFailsOnceItLasts() {
+        assertEachFails(
+                PATIENCE,
+                List.of(
+                        key -> Mono.fromFuture(map.update(key, this::add).toFuture())
+                                .block(PATIENCE),
+                        key -> map.update(key, this::add).share().block(PATIENCE),
+                        key -> map.update(key, this::add)
+                                .timeout(PATIENCE)
+                                .flux()
+                                .toStream()
+                                .toList()
+                                .get(0),
+                        key -> map.update(key, this::add)
+                                .subscribeOn(Schedulers.boundedElastic())
+                                .block(PATIENCE)));
+    }
+
+    /** Runs each wait inside an update of a key of its own. */
+    private void assertEachFails(Duration within, List<UnaryOperator<String>> waits) {
+        Map<String, CompletableFuture<String>> updates = new HashMap<>();
+        for (UnaryOperator<String> wait : waits) {
+            String key = "key" + updates.size();
+            updates.put(key, map.update(key, value -> wait.apply(key)).toFuture());
+        }
+        updates.forEach((key, update) -> {
+            assertThat(update)
+                    .failsWithin(within)
                     .withThrowableThat()
                     .withMessageContaining("Cannot wait for an update of map 'm'");
-        }
-        assertThat(map.update("a", this::add).block(PATIENCE)).isEqualTo("+");
+            assertThat(map.update(key, this::add).block(PATIENCE)).isEqualTo("+");
+        });
     }
 
     @Test
@@ -227,9 +246,7 @@ class UpdateIsolationTest extends LoopbackNodes {
     }
 
     private static String join(Mono<String> call) {
-        return call.toFuture()
-                .orTimeout(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
-                .join();
+        return call.timeout(PATIENCE).toFuture().join();
     }
 
     private String addSlowly(@Nullable String value) {
