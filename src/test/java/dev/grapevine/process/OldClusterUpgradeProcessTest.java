@@ -3,6 +3,7 @@ package dev.grapevine.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.TestScale;
+import dev.grapevine.protocol.jobs.JobFormat;
 import dev.grapevine.storage.log.DirectoryReport;
 import dev.grapevine.storage.log.PastWriters;
 import java.io.IOException;
@@ -160,9 +161,12 @@ class OldClusterUpgradeProcessTest {
                 .filteredOn(store -> store.store().equals(UpgradedMember.MAP))
                 .extracting(store -> (long) store.state().entries().size())
                 .containsExactly(1 + calls);
-        // The counts of running jobs have no past writers, and exist only if a job ran while they were sampled.
+        // A member that first sees the counts of running jobs when they are empty cannot tell that they are a presence.
+        assertThat(report.stores())
+                .filteredOn(store -> store.store().equals(JobFormat.WORKERS))
+                .allMatch(store -> store.state().entries().size() == 0);
         assertThat(PastWriters.listedIn(directory).entrySet())
-                .filteredOn(store -> !store.getKey().contains("grapevine.workers"))
+                .filteredOn(store -> !store.getKey().equals("grapevine.workers"))
                 .hasSize(7)
                 .allMatch(store -> store.getValue() > restarts);
     }
