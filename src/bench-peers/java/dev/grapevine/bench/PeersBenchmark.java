@@ -17,6 +17,10 @@ public final class PeersBenchmark {
      */
     public static void main(String[] args) throws IOException {
         Arguments arguments = new Arguments(args);
+        new FanoutBenchmark(kinds(arguments), arguments).run();
+    }
+
+    static Map<String, String> kinds(Arguments arguments) throws IOException {
         Map<String, String> kinds = FanoutBenchmark.ownKinds();
         kinds.put("ScaleCube", ScaleCubeFanout.class.getName());
         kinds.put("JGroups", JGroupsFanout.class.getName());
@@ -32,6 +36,6 @@ public final class PeersBenchmark {
         if (Broker.RABBITMQ.takesPart(arguments)) {
             kinds.put("RabbitMQ", RabbitFanout.class.getName());
         }
-        new FanoutBenchmark(kinds, arguments).run();
+        return kinds;
     }
 }
