@@ -95,6 +95,10 @@ public final class NodeCore {
     private final StepEffects step;
     private Time latest;
     private long lastTick;
+
+    /** When the stores need a tick, or null if they may have changed. Asking visits all of them, which no message should pay for. */
+    private @Nullable Long storesDueAt;
+
     private boolean isStoring;
     private Effect.AbsenceChanged absence = Effect.AbsenceChanged.NONE;
 
@@ -167,6 +171,9 @@ public final class NodeCore {
         swim.watchNeighbours(overlay.isPartial());
         links.begin(now.nanos());
         calls.begin(now);
+        if (!(input instanceof Input.Received || input instanceof Input.Publish || input instanceof Input.Calls)) {
+            storesDueAt = null;
+        }
         if (input instanceof Input.Calls batch) {
             if (overlay.isPartial()) {
                 indexes.readResponders(true); // a first call must not take the neighbours for all responders
@@ -345,7 +352,14 @@ public final class NodeCore {
             if (!FinalReceipts.isRequest(publication) || !topics.isBehind(peer)) {
                 topics.receive(peer, publication, now, out);
             }
-        } else if (frame instanceof MembershipFrame membership) {
+        } else {
+            storesDueAt = null;
+            receiveGossip(peer, frame, now);
+        }
+    }
+
+    private void receiveGossip(Origin peer, Frame frame, Time now) {
+        if (frame instanceof MembershipFrame membership) {
             swim.receive(peer, membership, now, fromSwim(now));
         } else if (frame instanceof ContextFrame compressed) {
             stores.expand(peer, compressed, (sender, restored) -> receive(sender, restored, now), now, out);
@@ -384,6 +398,7 @@ public final class NodeCore {
     }
 
     private void linkChanged(Effect.LinkChanged change) {
+        storesDueAt = null; // a route may open or close
         step.emit(change);
         overlay.setStalled(change.peer(), change.isStalled(), latest, out);
         relays.linkChanged(change, latest, out);
@@ -448,12 +463,15 @@ public final class NodeCore {
     }
 
     private long untilDue(Time now) {
+        if (storesDueAt == null) {
+            storesDueAt = now.nanos() + Math.min(MAX_IDLE_NANOS, stores.untilTick(now));
+        }
         long due = Math.min(
                 Math.min(
                         Math.min(swim.untilTick(now), overlay.untilTick(now)),
                         Math.min(links.untilTick(), relays.untilTick(now))),
                 Math.min(
-                        Math.min(topics.untilTick(now), stores.untilTick(now)),
+                        Math.min(topics.untilTick(now), storesDueAt - now.nanos()),
                         rumors.untilTick(overlay.isPartial(), now)));
         return Math.min(lastTick + MAX_IDLE_NANOS - now.nanos(), Math.min(due, calls.untilTick()));
     }

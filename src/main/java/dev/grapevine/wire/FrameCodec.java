@@ -140,7 +140,7 @@ public final class FrameCodec {
         if (version != FORMAT_VERSION) {
             throw new MalformedFrameException("format version must be " + FORMAT_VERSION + ", but was " + version);
         }
-        List<Frame> frames = new ArrayList<>();
+        List<Frame> frames = new ArrayList<>(2);
         while (in.remaining() > 0) {
             int type = in.readByte("frame type");
             int outer = in.open("frame");

@@ -139,9 +139,9 @@ public final class HealthCore {
                 unsettled || now.nanos() - nextExpiry >= 0 || (flappingLinks > 0 && others != othersThen);
         boolean same = score == reported.score()
                 && isolated == reported.isolated()
-                && diverged.equals(reported.diverged())
-                && relayed.equals(reported.relayed())
-                && clocksAhead.equals(reported.clocksAhead());
+                && areEqual(diverged, reported.diverged())
+                && areEqual(relayed, reported.relayed())
+                && areEqual(clocksAhead, reported.clocksAhead());
         if (same && !historyChanged) {
             return; // the common case, which keeps a step cheap
         }
@@ -179,5 +179,10 @@ public final class HealthCore {
         history.member = member;
         watched.put(member.id(), history);
         return history;
+    }
+
+    /** Runs in every step, so it allocates no iterators for empty lists. */
+    private static boolean areEqual(List<?> one, List<?> other) {
+        return one.isEmpty() ? other.isEmpty() : one.equals(other);
     }
 }

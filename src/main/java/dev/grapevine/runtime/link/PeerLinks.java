@@ -72,6 +72,10 @@ public final class PeerLinks implements AdmissionController.Room {
 
     private final List<PeerLink> dirty = new ArrayList<>();
     private boolean isCorked;
+
+    /** False if no peer is skipped or has a full outbox, which saves each step a visit to all links. */
+    private boolean mayBeLoaded;
+
     private final LongSupplier nanos;
     private final Map<Lane, Long> reportedBytes = new EnumMap<>(Lane.class);
     private Outbox.@Nullable SizedFrame lastSent;
@@ -250,6 +254,7 @@ public final class PeerLinks implements AdmissionController.Room {
         if (lane == Lane.BULK || peer.isUnhealthy) {
             outbox.expedite(measured);
         }
+        mayBeLoaded |= outbox.isFull();
         dirty.add(peer);
     }
 
@@ -283,6 +288,7 @@ public final class PeerLinks implements AdmissionController.Room {
         PeerLink peer = links.get(change.peer());
         if (peer != null) {
             peer.isSkipped = change.isSkipped();
+            mayBeLoaded |= peer.isSkipped;
             peer.isUnhealthy = change.state() != LinkState.HEALTHY;
             peer.isStalled = change.isStalled();
         }
@@ -346,6 +352,8 @@ public final class PeerLinks implements AdmissionController.Room {
     public boolean isThere(Priority priority, boolean isLarge) {
         if (isLarge && core != null && !core.hasRoomForLarge(nanos.getAsLong())) {
             return false;
+        } else if (!isLoaded()) {
+            return true;
         }
         Lane lane = priority == Priority.CRITICAL ? Lane.CRITICAL : Lane.DATA;
         for (PeerLink peer : links.values()) {
@@ -358,12 +366,8 @@ public final class PeerLinks implements AdmissionController.Room {
 
     /** Returns whether publishers wait for an outbox or skip one, so that the core needs the {@link #loads}. */
     public boolean isLoaded() {
-        for (PeerLink peer : links.values()) { // called after every step, so it avoids allocating a stream
-            if (peer.isSkipped || peer.isFull()) {
-                return true;
-            }
-        }
-        return false;
+        mayBeLoaded = mayBeLoaded && links.values().stream().anyMatch(peer -> peer.isSkipped || peer.isFull());
+        return mayBeLoaded;
     }
 
     @Override

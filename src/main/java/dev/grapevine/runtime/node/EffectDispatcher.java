@@ -71,7 +71,12 @@ final class EffectDispatcher {
     }
 
     private void dispatch(Effect effect) {
-        if (effect instanceof Effect.OfLink link) {
+        // The effects of a message come first: a test for a class costs far less than one for an interface.
+        if (effect instanceof Effect.Send send) {
+            links.send(send.to(), send.lane(), send.frame());
+        } else if (effect instanceof Effect.Deliver deliver) {
+            deliver(deliver);
+        } else if (effect instanceof Effect.OfLink link) {
             onLink(link);
         } else if (effect instanceof Effect.Calls batch) {
             calls.dispatch(batch.events());
@@ -87,9 +92,7 @@ final class EffectDispatcher {
     }
 
     private void onLink(Effect.OfLink effect) {
-        if (effect instanceof Effect.Send send) {
-            links.send(send.to(), send.lane(), send.frame());
-        } else if (effect instanceof Effect.Dial dial) {
+        if (effect instanceof Effect.Dial dial) {
             Sinks.EmitResult result = dials.tryEmitNext(dial.address());
             if (result != Sinks.EmitResult.FAIL_CANCELLED) { // the node may have stopped during this step
                 result.orThrow();
@@ -104,9 +107,7 @@ final class EffectDispatcher {
     }
 
     private void onTopic(Effect.OfTopic effect) {
-        if (effect instanceof Effect.Deliver deliver) {
-            deliver(deliver);
-        } else if (effect instanceof Effect.Gap gap) {
+        if (effect instanceof Effect.Gap gap) {
             observer.lost(StreamName.topic(gap.topic()), gap.to() - gap.from() + 1);
             views.offer(gap.topic(), MessageBatch.lost(gap));
         } else if (effect instanceof Effect.TailLoss unheard) {

@@ -10,13 +10,15 @@ import org.jspecify.annotations.Nullable;
 /** One step of the core: the input, the time at which it was processed, and the resulting effects in order. */
 record Step(Input input, Time time, List<Effect> effects) {
 
-    /** Returns the effects of one family in order, or null if there are none. */
+    /** Returns the membership or store effects in order, or null if there are none. */
     <E extends Effect> @Nullable List<E> effectsOf(Class<E> family) {
         List<E> found = null;
         for (int i = 0; i < effects.size(); i++) {
-            if (family.isInstance(effects.get(i))) {
+            Effect effect = effects.get(i);
+            boolean isOfMessage = effect instanceof Effect.Send || effect instanceof Effect.Deliver; // a cheaper test
+            if (!isOfMessage && family.isInstance(effect)) {
                 found = found == null ? new ArrayList<>() : found;
-                found.add(family.cast(effects.get(i)));
+                found.add(family.cast(effect));
             }
         }
         return found;

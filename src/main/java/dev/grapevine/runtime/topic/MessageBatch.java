@@ -121,6 +121,8 @@ public record MessageBatch(
 
     /** Returns the batch without its first {@code skip} messages. */
     MessageBatch tail(int skip) {
-        return new MessageBatch(origin, first + skip, last, payloads, offset + skip, mayBeLarge, null, topic);
+        return skip == 0
+                ? this
+                : new MessageBatch(origin, first + skip, last, payloads, offset + skip, mayBeLarge, null, topic);
     }
 }

@@ -64,6 +64,10 @@ final class LaneMerger extends Flux<List<Frame>> implements Subscription {
         if (completed || cancelled) {
             return;
         }
+        if (size == 0 && demand > 0 && !draining && consumer != null) {
+            emit(consumer, lane, frames);
+            return;
+        }
         waiting(lane).add(frames);
         size++;
         drain();
@@ -118,15 +122,19 @@ final class LaneMerger extends Flux<List<Frame>> implements Subscription {
                 Lane lane = choose();
                 List<Frame> frames = waiting(lane).remove();
                 size--;
-                if (demand != Long.MAX_VALUE) {
-                    demand--;
-                }
-                consumer.onNext(frames);
-                consumed.accept(lane);
+                emit(consumer, lane, frames);
             }
         } finally {
             draining = false;
         }
+    }
+
+    private void emit(CoreSubscriber<? super List<Frame>> subscriber, Lane lane, List<Frame> frames) {
+        if (demand != Long.MAX_VALUE) {
+            demand--;
+        }
+        subscriber.onNext(frames);
+        consumed.accept(lane);
     }
 
     private Lane choose() {

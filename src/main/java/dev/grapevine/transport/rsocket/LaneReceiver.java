@@ -50,22 +50,30 @@ final class LaneReceiver implements CoreSubscriber<Payload> {
         subscription.request(Long.MAX_VALUE);
     }
 
+    /** Receives the payload of the request that opens the lane. */
     @Override
     public void onNext(Payload payload) {
         try {
+            receive(payload.data());
+        } finally {
+            payload.release();
+        }
+    }
+
+    /** Receives the data of a payload, which is valid only during the call. */
+    void receive(ByteBuf data) {
+        try {
             if (opening) {
-                open(payload.data());
+                open(data);
             } else if (credit == 0) {
                 link.broken(RejectReason.MALFORMED_FRAME, "more frames on lane " + lane + " than were granted");
             } else {
                 credit--;
-                lengths.add(payload.data().readableBytes());
-                decode(payload.data());
+                lengths.add(data.readableBytes());
+                decode(data);
             }
         } catch (MalformedFrameException e) {
             link.broken(RejectReason.MALFORMED_FRAME, "lane " + lane + ": " + e.getMessage());
-        } finally {
-            payload.release();
         }
     }
 

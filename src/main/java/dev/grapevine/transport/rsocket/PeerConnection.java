@@ -22,6 +22,7 @@ import io.rsocket.exceptions.RejectedSetupException;
 import io.rsocket.frame.ErrorFrameCodec;
 import java.io.IOException;
 import java.net.SocketAddress;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -74,6 +75,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     private final KeepAlive keepAlive;
     private final TlsSession tls;
     private String peer = "an unconnected peer";
+    private List<LaneReceiver> lanes = List.of();
     private Runnable begin = () -> {};
     private Runnable writable = () -> {};
     private Runnable progress = () -> {};
@@ -180,6 +182,11 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         splitter.limit(limits.maxFrameBytes() + RSocketLink.HEADER_ALLOWANCE);
     }
 
+    /** Sets the receivers of the lanes' batches, which bypass RSocket-Java as they do when they are sent. */
+    void onBatches(List<LaneReceiver> receivers) {
+        lanes = receivers;
+    }
+
     void lanesOpened() {
         guard.lanesOpened();
     }
@@ -260,7 +267,6 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         if (reporter != null && isOpen()) {
             reporter.readComplete(splitter.hasPartialFrame());
         }
-        context.fireChannelReadComplete();
     }
 
     private void receive(ByteBuf frame) {
@@ -270,6 +276,11 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
             return;
         }
         int type = RSocketFrame.type(frame);
+        int lane = type == RSocketFrame.PAYLOAD ? StreamIds.laneOf(RSocketFrame.stream(frame)) : -1;
+        if (lane >= 0) { // the guard has checked that it is open
+            lanes.get(lane).receive(frame.skipBytes(RSocketFrame.HEADER_BYTES));
+            return;
+        }
         if (type == RSocketFrame.KEEPALIVE) {
             // Do not answer a peer that is not reading, so that the write queue stays bounded.
             if (RSocketFrame.flags(frame) == RSocketFrame.RESPOND && channel.isWritable()) {

@@ -64,6 +64,7 @@ final class RSocketLink implements Link {
             receivers.put(lane, new LaneReceiver(this, lane, !dialled, limits.framesInFlight()));
         }
         this.inbox = new LaneMerger(this, lane -> receiver(lane).consumed());
+        connection.onBatches(List.copyOf(receivers.values()));
         connection.onWritable(this::writable);
         connection.end().then(this::ended);
     }

@@ -70,6 +70,9 @@ public final class LocalStreams {
     /** Whether a request arrived since the last tick, so that some allowance may need renewal. */
     private boolean isAsked;
 
+    /** False if no peer is waiting, which saves each step a visit to all of them. */
+    private boolean mayBeServing;
+
     public LocalStreams(
             Origin self,
             DisseminationSettings settings,
@@ -210,6 +213,7 @@ public final class LocalStreams {
     private void announce(LocalStream stream, Publications run, long now, Effects out) {
 
         announcedAt = now;
+        mayBeServing = true;
         int length = run.payloads().get(0).length();
         Bytes headers = HeaderedBytes.headersOf(run.payloads().get(0));
         send(stream, new Announcement(self, stream.topic(), run.first(), length, PathMetrics.NONE, headers), now, out);
@@ -340,6 +344,7 @@ public final class LocalStreams {
     public void linkUp(Origin peer, boolean wasRunningFirst, @Nullable Long presentSince, long now, Effects out) {
         schedule.suspectLoss(now);
         isIdle = false;
+        mayBeServing = true;
         RemoteReader reader = readers.linkUp(peer, wasRunningFirst, presentSince);
         reader.interest().reset(); // the peer may have forgotten its mutes, and otherwise repeats them
         missed.linkUp(peer, now);
@@ -529,6 +534,7 @@ public final class LocalStreams {
 
     private void asked() {
         isAsked = true;
+        mayBeServing = true;
         isIdle = false;
     }
 
@@ -549,7 +555,8 @@ public final class LocalStreams {
 
     /** Returns whether a peer is waiting for repairs, or has large messages to fetch. */
     public boolean isServing() {
-        return readers.linked().stream().anyMatch(RemoteReader::isWaiting);
+        mayBeServing = mayBeServing && readers.linked().stream().anyMatch(RemoteReader::isWaiting);
+        return mayBeServing;
     }
 
     /** Evicts idle streams, unless a peer is unlinked: it would not learn their positions when it reconnects. */
