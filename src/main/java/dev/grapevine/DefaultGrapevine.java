@@ -243,6 +243,11 @@ final class DefaultGrapevine implements Grapevine {
     }
 
     @Override
+    public int maxLinks() {
+        return views.maxLinks();
+    }
+
+    @Override
     public NodeHealth currentHealth() {
         return views.currentHealth();
     }

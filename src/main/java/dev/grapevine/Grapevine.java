@@ -293,6 +293,14 @@ public interface Grapevine extends AutoCloseable {
     }
 
     /**
+     * {@return the number of other members that this node can call at the same time} It is a little below
+     * {@code maxConnections} in partial-view mode, and {@link Integer#MAX_VALUE} in a full mesh.
+     */
+    default int maxLinks() {
+        return Integer.MAX_VALUE;
+    }
+
+    /**
      * Streams the adaptive rates of gossip and topic repair, with the reasons for them. {@link Tuning#explanation()}
      * summarizes each decision in a sentence.
      *

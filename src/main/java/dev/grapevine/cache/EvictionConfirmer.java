@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,14 +31,12 @@ final class EvictionConfirmer {
     /** Ends the probes of a peer that is slow for good, which thus delays one call in each such period. */
     private static final Duration MAX_PROBING = Duration.ofMinutes(1);
 
-    /** The default size of a full mesh. A larger cluster would dial every member for each eviction. */
-    private static final int MAX_RESPONDERS = 257;
-
     private final Grapevine grapevine;
     private final RequestService<String, String> service;
     private final Scheduler scheduler;
     private final LongSupplier sendPending;
     private final Set<Origin> late = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
 
     /** The supplier publishes the pending evictions, and returns the number of the latest. */
     EvictionConfirmer(Grapevine grapevine, String name, Scheduler scheduler, LongSupplier sendPending) {
@@ -58,7 +57,15 @@ final class EvictionConfirmer {
     Mono<Void> confirm(Duration timeout) {
         long number = sendPending.getAsLong();
         List<Member> responders = service.responders();
-        if (number == 0 || responders.size() > MAX_RESPONDERS) {
+        if (number == 0) {
+            return Mono.empty();
+        } else if (responders.size() - 1 > grapevine.maxLinks()) {
+            if (!hasWarned.getAndSet(true)) {
+                LOG.warn(
+                        "Evictions of {} do not wait for the other instances, because those are more than maxConnections"
+                                + " (grapevine.links.max-connections) allows links to",
+                        service.name());
+            }
             return Mono.empty();
         }
         return Mono.when(responders.stream()

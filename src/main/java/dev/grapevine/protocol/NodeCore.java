@@ -133,6 +133,7 @@ public final class NodeCore {
                 capabilities,
                 () -> latest.nanos() - now.nanos());
         this.tailLoss = new TailLossDetector(topics, joins, out, capabilities);
+        topics.setSilenceCheck(member -> tailLoss.isSilent(member, latest.nanos()));
         this.receipts = new FinalReceipts(tailLoss, out);
         this.links = new LinkMonitor(settings.membership().probeTimeout(), tickNanos, now.nanos(), this::linkChanged);
         this.stores = new AntiEntropyCore(self.origin(), lifecycle, settings.antiEntropy(), random, now, capabilities);
@@ -419,6 +420,10 @@ public final class NodeCore {
         return (peers + 1) / 2 <= overlay.maxLinks() ? OptionalInt.of(peers / 2) : OptionalInt.empty();
     }
 
+    public int maxLinks() {
+        return overlay.maxLinks();
+    }
+
     /** Returns whether a member lacks a link only because none has been needed. */
     private boolean isDialledOnDemand(Origin member) {
         return overlay.isPartial()
@@ -686,7 +691,7 @@ public final class NodeCore {
     private void reachOrEmit(Effect effect) {
         if (effect instanceof Effect.LinkWanted wanted) {
             overlay.expect(wanted.member().origin(), latest);
-            overlay.reach(wanted.member(), latest, out);
+            overlay.demand(wanted.member().origin(), latest, out);
         } else {
             monitor.seen(effect, latest);
             step.emit(effect);
@@ -717,7 +722,7 @@ public final class NodeCore {
             calls.memberGone(origin);
         } else if (changed.status().isPresent()) {
             topics.memberPresent(origin, now, out);
-            tailLoss.changed(origin, changed.status());
+            tailLoss.changed(origin, changed.status(), now.nanos());
             if (!overlay.sees(origin)) {
                 calls.memberAdded(origin);
             }
@@ -947,6 +952,11 @@ public final class NodeCore {
         @Override
         public boolean isInInitialSync() {
             return stores.isInInitialSync();
+        }
+
+        @Override
+        public boolean exceedsMaxLinks() {
+            return swim.present().size() - 1 > overlay.maxLinks();
         }
 
         @Override

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * NAT. In a full mesh every publisher sends directly to every member, so two such members would never receive each
  * other's messages. A route goes through a peer that is linked to both. Candidate relays are tried in turn.
  *
- * <p>In partial-view mode a route replaces a link on demand that cannot be dialled, and its relay dials the other end.
+ * <p>In partial-view mode a route replaces a link on demand that is stalled or cannot be dialled, and its relay dials the other end.
  */
 final class RelayRouter {
 
@@ -215,7 +215,9 @@ final class RelayRouter {
             listener.demand(open.get(Math.floorMod(second, open.size())));
         }
         Map<Origin, Member> wanted = new TreeMap<>();
-        Stream.concat(open.stream(), unreached.stream())
+        Stream<Origin> openOrStalled =
+                routes.keySet().stream().filter(member -> isOpen(member) || linked.contains(member));
+        Stream.concat(openOrStalled, unreached.stream())
                 .forEach(member -> wanted.computeIfAbsent(member, present::get));
         triesPerRelay = 2; // the first makes it dial
         return maintain(wanted, 0, now, out);

@@ -15,7 +15,7 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Notifies subscribers when the last messages of a publisher may have been missed: because it died, because of a
@@ -54,8 +54,11 @@ final class TailLossDetector {
     /** Peers that have sent their final digest, with the time of its arrival. */
     private final Map<Origin, Long> finished = new TreeMap<>();
 
-    /** The suspected members. In partial-view mode, where most have no link, this indicates a possible partition. */
-    private final Set<Origin> suspected = new TreeSet<>();
+    /** When each member became suspected. In partial-view mode, where most have no link, this indicates a possible partition. */
+    private final Map<Origin, Long> suspected = new TreeMap<>();
+
+    /** When a member was last removed while it or another was silent. */
+    private @Nullable Long silenceSeenAt;
 
     private boolean hasRefuted;
     private long refutedAt;
@@ -97,12 +100,26 @@ final class TailLossDetector {
     }
 
     /** Records a status change of a present member. */
-    void changed(Origin member, MemberStatus status) {
+    void changed(Origin member, MemberStatus status, long now) {
         if (status == MemberStatus.SUSPECT) {
-            suspected.add(member);
+            suspected.putIfAbsent(member, now);
         } else {
             suspected.remove(member);
         }
+    }
+
+    /** Returns whether a member has been suspected for too long to have been killed, so that it may be paused or partitioned. */
+    boolean isSilent(Origin member, long now) {
+        return now - suspected.getOrDefault(member, now) >= CRASH_DETECTION_NANOS;
+    }
+
+    /** Gossip may bring a death without its suspicion, so in partial-view mode the silence of any member counts. */
+    private boolean mayBePartitioned(long now) {
+        if (suspected.keySet().stream().anyMatch(member -> isSilent(member, now))) {
+            silenceSeenAt = now;
+        }
+        return (silenceSeenAt != null && now - silenceSeenAt < REFUTATION_WINDOW_NANOS)
+                || (hasRefuted && now - refutedAt < REFUTATION_WINDOW_NANOS);
     }
 
     /** Discards a removed member's state. Returns whether its final digest was expected but did not arrive. */
@@ -122,11 +139,12 @@ final class TailLossDetector {
     void removed(Origin member, MemberStatus status, boolean isPartial, long now) {
         Loss loss = lost.get(member);
         boolean isJustLost = loss != null && now - loss.since < CRASH_DETECTION_NANOS; // as when a process is killed
-        boolean wasSuspected = suspected.remove(member); // it may have left while it was partitioned
+        boolean isPartitioned = isPartial && mayBePartitioned(now);
+        boolean wasSuspected = suspected.remove(member) != null; // it may have left while it was partitioned
         if (status == MemberStatus.DEAD || !isPartial || wasSuspected) {
             // A link may close long after a partition began. A leave that did not arrive over the link reveals that.
             boolean wasReachable = isJustLost && (status == MemberStatus.DEAD || finished.containsKey(member));
-            report(member, !wasReachable && !isPartial);
+            report(member, isPartial ? isPartitioned : !wasReachable);
         }
         joins.silent(member);
         forget(member);
@@ -138,7 +156,7 @@ final class TailLossDetector {
         Long finishedAt = finished.get(member);
         boolean isCutShort = forget(member) && !isPartial; // otherwise other peers have the rest
         if (wasDead || isCutShort) {
-            report(member, !isPartial);
+            report(member, true);
         } else if (finishedAt != null) {
             topics.unresumed(member, finishedAt, out);
         }

@@ -10,19 +10,21 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @NullMarked
 class OldClusterTest {
 
-    @Test
+    @ParameterizedTest
+    @EnumSource(names = {"MESH", "PARTIAL"})
     @Tag("ci")
-    void aStoreThatIsMostlyEmptyIsPrunedToo(@TempDir Path backups) {
+    void aStoreThatIsMostlyEmptyIsPrunedToo(OverlayMode mode, @TempDir Path backups) {
         SimulatedCluster cluster = OldCluster.start(
-                SimulatedCluster.builder().members(5), new PastWriters(OldCluster.PRUNING_LIMIT).emptied("brief"));
+                mode.apply(SimulatedCluster.builder().members(mode.members(5))),
+                new PastWriters(OldCluster.PRUNING_LIMIT).emptied("brief"));
         for (int member = 0; member < cluster.size(); member++) {
             var map = cluster.node(member).map("brief", Codecs.utf8());
             cluster.await(map.put("key", "value").then(map.remove("key")), Duration.ofSeconds(1));

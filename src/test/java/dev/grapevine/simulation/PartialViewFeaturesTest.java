@@ -10,28 +10,36 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.LogLines;
+import dev.grapevine.cache.SharedCache;
+import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.lease.Schedule;
 import dev.grapevine.membership.LinkState;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.request.CallOptions;
+import dev.grapevine.request.OutcomeUnknownException;
 import dev.grapevine.request.RequestService;
 import dev.grapevine.simulation.FlowScenario.Reader;
+import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.transport.LinkLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -197,6 +205,18 @@ class PartialViewFeaturesTest {
     }
 
     @Test
+    void aRequestToAllDialsMoreMembersThanFitOneRoundWithoutAPause() {
+        start(builder -> builder.members(48).encoding(false));
+        IntStream.range(0, 48)
+                .forEach(member ->
+                        service(member).serve(request -> Mono.just("pong")).subscribe());
+        flow.pass(5);
+
+        assertThat(cluster.await(service(0).requestAll("ping").count(), ofMillis(100)))
+                .isEqualTo(48);
+    }
+
+    @Test
     void aResponderCanBeCalledFromAnyMemberOnceItHasRegistered() {
         start(builder -> builder);
 
@@ -237,6 +257,116 @@ class PartialViewFeaturesTest {
         cluster.stall(subscriber, ofSeconds(30));
 
         reader.assertReceives(3_000);
+    }
+
+    @Test
+    void aSubscriberThatIsPausedWithoutALinkLimitsALaterBurst() {
+        start(builder -> builder);
+        int subscriber = distantFrom(0).findFirst().orElseThrow();
+        Reader reader = flow.read(flow.topic(subscriber).with(PACED), 5_000);
+        flow.pass(2);
+        cluster.stall(subscriber, ofSeconds(30));
+        flow.pass(20);
+
+        assertThat(flow.time(flow.topic(0).publishAll(burst(3_000, KIB)))).isGreaterThan(ofSeconds(10));
+        reader.assertReceives(3_000);
+    }
+
+    @Test
+    void aKilledMemberWithoutALinkCausesNoGapOnOtherTopicsAndLimitsNoBurst() {
+        start(builder -> builder);
+        int killed = distantFrom(0).findFirst().orElseThrow();
+        flow.stuck(flow.topic(killed).with(PACED));
+        Set<Integer> warned = receiversOfGapsFrom(killed);
+        flow.pass(2);
+        cluster.crash(killed);
+        flow.pass(15);
+
+        assertThat(warned).isEmpty();
+        assertThat(flow.time(flow.topic(0).publishAll(burst(200, KIB)))).isLessThan(ofMillis(100));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, false", "1, true", "12, false", "12, true"})
+    void aTopicThatAPublisherStartsBehindAPartitionHasAGap(int cutOff, boolean isGraceful) {
+        start(builder -> builder);
+        Set<Integer> warned = receiversOfGapsFrom(0);
+        Set<Integer> others = Set.copyOf(all().skip(cutOff).boxed().toList());
+        cluster.partition(Set.copyOf(all().limit(cutOff).boxed().toList()), others);
+        flow.time(cluster.node(0).topic("new", Codecs.utf8()).publish("lost"));
+        all().limit(cutOff).forEach(isGraceful ? cluster::stop : cluster::crash);
+        flow.pass(40);
+
+        assertThat(warned).containsAll(others);
+    }
+
+    private Set<Integer> receiversOfGapsFrom(int member) {
+        Origin publisher = cluster.origin(member);
+        Set<Integer> receivers = new TreeSet<>();
+        all().forEach(receiver -> cluster.node(receiver)
+                .topic("new", Codecs.utf8())
+                .deliveries()
+                .filter(delivery ->
+                        delivery instanceof Gap<String> gap && gap.publisher().equals(publisher))
+                .subscribe(gap -> receivers.add(receiver)));
+        return receivers;
+    }
+
+    @Test
+    void aCallTakesARelayWhileItsLinkIsStalled() {
+        start(builder -> builder);
+        int responder = distantFrom(0).findFirst().orElseThrow();
+        flow.time(service(responder).serve(request -> Mono.just("pong")));
+        flow.time(service(0).request("ping"));
+        cluster.partition(Set.of(0), Set.of(responder));
+
+        assertThat(flow.time(service(0).request("ping"))).isLessThan(ofSeconds(3));
+    }
+
+    @Test
+    void requestsAndKeyedJobsThatNeedTooManyLinksNameMaxConnections() {
+        start(builder -> builder.links(LinkLimits.defaults().withMaxConnections(18)));
+        all().forEach(member -> flow.time(service(member).serve(request -> Mono.never())));
+        flow.pass(5);
+
+        Flux<String> errors = Flux.fromStream(all().boxed()).flatMap(member -> service(0)
+                .with(CallOptions.defaults()
+                        .withMember(cluster.node(member).self())
+                        .withTimeout(LIMIT))
+                .request("ping")
+                .onErrorComplete(OutcomeUnknownException.class)
+                .onErrorResume(error -> Mono.just(error.toString())));
+
+        assertThat(cluster.await(errors.collectList(), ofMinutes(1)))
+                .hasSize(MEMBERS - 1 - cluster.node(0).maxLinks())
+                .allMatch(error -> error.contains("grapevine.links.max-connections"));
+        assertThatThrownBy(() -> flow.time(queue(0).enqueue("job")))
+                .hasMessageContaining("grapevine.links.max-connections");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {20, 512})
+    void evictionsWaitForAllMembersOrWarnOnceOfMaxConnections(int maxConnections) {
+        start(builder -> builder.links(LinkLimits.defaults().withMaxConnections(maxConnections)));
+        List<String> evicted = new ArrayList<>();
+        List<SharedCache<String>> caches = all().mapToObj(
+                        member -> new SharedCaches(cluster.node(member), cluster.scheduler())
+                                .register("prices", Codecs.utf8(), evicted::add, () -> {}))
+                .toList();
+        flow.pass(5);
+
+        List<String> lines = LogLines.of(
+                SharedCache.class.getName(), () -> List.of("tea", "rice").forEach(key -> {
+                    caches.get(0).evict(key);
+                    flow.time(caches.get(0).awaitPeers(ofMillis(250)));
+                }));
+
+        if (maxConnections > MEMBERS) {
+            assertThat(evicted).hasSize(2 * MEMBERS);
+            assertThat(lines).isEmpty();
+        } else {
+            assertThat(lines).singleElement().asString().contains("grapevine.links.max-connections");
+        }
     }
 
     @Test

@@ -6,6 +6,8 @@ import dev.grapevine.protocol.NodeSettings;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @Tag("ci")
 class RollingRestartTest {
@@ -16,10 +18,20 @@ class RollingRestartTest {
 
     @Test
     void everyWriteThatASurvivorHadAppliedOutlivesRollingRestartsWithLossAndCrashes() {
+        restartAll(OverlayMode.MESH, 100);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PARTIAL", "CROSSING"})
+    void writesOutliveRollingRestartsBeyondAFullMesh(OverlayMode mode) {
+        restartAll(mode, 16);
+    }
+
+    private static void restartAll(OverlayMode mode, int seeds) {
         AtomicLong written = new AtomicLong();
-        Seeds.run("RollingRestartTest", 100, seed -> {
-            int members = 1 + (int) (seed % 4);
-            NodeSettings settings = seed % 4 < 2 ? NodeSettings.DEFAULT : FORGETFUL;
+        Seeds.run("RollingRestartTest", seeds, seed -> {
+            int members = mode.members(1 + (int) (seed % 4));
+            NodeSettings settings = mode.apply(seed % 4 < 2 ? NodeSettings.DEFAULT : FORGETFUL, members, seed);
             RollingRestart restart =
                     new RollingRestart(seed, members, settings, Seeds.replay("RollingRestartTest", seed));
             if (seed % 2 == 0) {

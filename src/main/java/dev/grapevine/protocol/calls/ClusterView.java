@@ -21,6 +21,9 @@ public interface ClusterView {
     /** Returns whether the node is in partial-view mode, where links are dialled on demand. */
     boolean isPartial();
 
+    /** Returns whether there are more members than this one can have links to. */
+    boolean exceedsMaxLinks();
+
     /** Returns whether a first contact with a seed or member is still pending. */
     boolean isSeeking();
 

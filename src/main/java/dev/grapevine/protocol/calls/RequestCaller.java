@@ -57,6 +57,9 @@ final class RequestCaller {
         }
     }
 
+    private static final String TOO_MANY_MEMBERS =
+            ". The cluster has more members than maxConnections (grapevine.links.max-connections) allows links to";
+
     private final SessionTable sessions;
     private final Directory directory;
     private final ClusterView cluster;
@@ -126,7 +129,7 @@ final class RequestCaller {
         } else if (candidates.isEmpty()) {
             fail(call, Cause.NO_RESPONDER, unlinkedMember(request));
         } else if (isLate) {
-            fail(call, Cause.UNREACHABLE, Bytes.EMPTY);
+            fail(call, Cause.UNREACHABLE, cluster.exceedsMaxLinks() ? Bytes.utf8(TOO_MANY_MEMBERS) : Bytes.EMPTY);
         } else {
             Responder responder = select(request, candidates);
             if (responder == null) {

@@ -32,6 +32,9 @@ final class OnDemandLinks {
     /** When each member that has not been reached since was first dialled. */
     private final Map<Origin, Long> dialledAt = new LinkedHashMap<>();
 
+    /** The members that wait for a free dial, with the time of the latest demand, oldest first. */
+    private final Map<Origin, Long> queued = new LinkedHashMap<>(16, 0.75f, true);
+
     private final RemoteMembers present;
     private final OpenLinks links;
     private final DialTargets targets;
@@ -63,8 +66,24 @@ final class OnDemandLinks {
             keep(link, now, out);
             return false;
         }
-        Member member = present.get(peer);
-        return member != null && freeDials() > 0 && dial(member, now);
+        queued.put(peer, now);
+        return dialQueued(now);
+    }
+
+    /** Starts the demanded dials that can start now, and returns whether there were any. */
+    boolean dialQueued(long now) {
+        boolean hasDialled = false;
+        while (!queued.isEmpty()) {
+            Map.Entry<Origin, Long> first = queued.entrySet().iterator().next();
+            Member member = now - first.getValue() > 2 * REDIAL_NANOS ? null : present.get(first.getKey());
+            if (member != null && freeDials() <= 0) {
+                break;
+            }
+            hasDialled |= member != null && dial(member, now);
+            queued.remove(first.getKey());
+        }
+        view.queuedDials = queued.size();
+        return hasDialled;
     }
 
     /** Demands links to a number of members, and returns whether that needs dials. */
@@ -113,6 +132,9 @@ final class OnDemandLinks {
 
     /** Returns the members that are needed, but do not answer a dial. */
     List<Origin> unreached(long now) {
+        if (links.size() >= view.maxLinks) {
+            dialledAt.clear(); // they were not dialled
+        }
         dialledAt
                 .entrySet()
                 .removeIf(dial -> links.isLinked(dial.getKey()) || now - dial.getValue() > MAX_UNREACHED_NANOS);

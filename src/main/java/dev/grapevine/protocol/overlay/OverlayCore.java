@@ -463,6 +463,9 @@ public final class OverlayCore {
 
     /** Like {@link #demand(Origin, Time, Effects)}, for a number of any members. */
     public void demand(int members, Time now, Effects out) {
+        if (view.isActive() && onDemand.dialQueued(now.nanos())) {
+            step(now, out);
+        }
         if (view.isActive() && members > 0 && onDemand.demand(members, now.nanos(), out)) {
             step(now, out);
         }

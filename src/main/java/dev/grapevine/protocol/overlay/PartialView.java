@@ -57,6 +57,9 @@ final class PartialView {
     /** The most links that are opened or kept on demand. */
     int maxLinks = Integer.MAX_VALUE;
 
+    /** The dials for which unused links make room. */
+    int queuedDials;
+
     private boolean active;
     private long nextLost;
     private int returned;
@@ -294,7 +297,7 @@ final class PartialView {
         }
         List<OpenLink> unused = links.select(link -> !link.isDeparting && !views.needs(link.origin()));
         unused.sort((one, other) -> Long.signum(one.usedAt - other.usedAt));
-        int open = links.select(link -> true).size();
+        int open = links.select(link -> true).size() + queuedDials;
         long linkIdle = settings.linkIdle().toNanos();
         for (OpenLink link : unused) {
             if (link.keptAt != null && now - link.keptAt < linkIdle && open <= maxLinks) {

@@ -308,6 +308,11 @@ public final class DisseminationCore implements PublishCapacity {
         StreamName.priorities(change.stream()).forEach(stream -> out.add(new Effect.CreditAvailable(stream)));
     }
 
+    /** Sets the test of whether a member without a link is being removed for its silence rather than its end. */
+    public void setSilenceCheck(Predicate<Origin> isSilent) {
+        silent.isSilent = isSilent;
+    }
+
     /** Sets how credit gets its links in partial-view mode. */
     public void setDialer(RemoteSubscribers.Dialer dialer) {
         subscribers.setDialer(dialer);

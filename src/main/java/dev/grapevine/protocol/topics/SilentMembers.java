@@ -40,6 +40,8 @@ final class SilentMembers {
     /** The present members that have refused a connection since their last link. */
     private final Set<Origin> refusing = new HashSet<>();
 
+    Predicate<Origin> isSilent = member -> false;
+
     SilentMembers(Topology topology) {
         this.topology = topology;
         this.neighbours = topology.neighbours();
@@ -61,8 +63,10 @@ final class SilentMembers {
             silent.remove(origin);
             return terminate(other -> other.member.id().equals(member.id()) || other.isAt(member.address()));
         }
-        // In partial-view mode, only an open link shows that a member was not killed.
-        if (refusing.remove(origin) || status != MemberStatus.DEAD || (topology.isPartial() && !isLinked)) {
+        // In partial-view mode, only an open link or a long suspicion shows that a member was not killed.
+        if (refusing.remove(origin)
+                || status != MemberStatus.DEAD
+                || (topology.isPartial() && !isLinked && !isSilent.test(origin))) {
             silent.remove(origin);
         } else if (silent.size() < Limits.GONE_SOURCES) {
             silent.putIfAbsent(origin, new Silence(member, now));

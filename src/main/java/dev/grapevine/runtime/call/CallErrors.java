@@ -111,7 +111,8 @@ final class CallErrors {
                     ? new NoResponderException("This node is stopping, and " + name + " has no worker")
                     : new IllegalStateException("The job was still waiting when this node stopped (drainTimeout)");
         } else if (cause == CallEvent.Cause.UNREACHABLE) {
-            return new NoResponderException("No responder of " + name + " was reachable before the deadline");
+            return new NoResponderException("No responder of " + name + " was reachable before the deadline"
+                    + failed.detail().utf8());
         } else if (cause != CallEvent.Cause.NO_RESPONDER) {
             return StoppedErrors.create();
         } else if (failed.detail().length() > 0) {

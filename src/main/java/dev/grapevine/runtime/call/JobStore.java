@@ -29,6 +29,9 @@ public interface JobStore {
     /** Throws a {@code StorageException} while it is known that no member can store a job. Thread-safe. */
     void checkDisks();
 
+    /** Throws an {@code IllegalStateException} if keyed jobs cannot be ordered for lack of links. Thread-safe. */
+    void checkLinks();
+
     /** Answers the other members until the node stops. */
     Mono<Void> run();
 

@@ -207,6 +207,9 @@ final class StoredQueue<T> {
             String given = Objects.requireNonNull(jobOptions, "options").id();
             Bytes payload = context.encode(codec, value, name);
             Object order = options.key() == null ? null : options.key().apply(value);
+            if (order != null) {
+                running.store.checkLinks();
+            }
             this.running = running;
             this.id = given != null ? given : running.nextId();
             this.isFollowUp = parent != null && parent.name().isQueue();

@@ -51,6 +51,7 @@ final class NodeTimers {
         acknowledgements.tick();
         backlog.tick();
         log.tick();
+        node.views().setMaxLinks(core.maxLinks());
         links.reportQueuedBytes();
         if (Math.abs(now.nanos() - lastWeighed) >= WEIGH_NANOS) {
             lastWeighed = now.nanos();

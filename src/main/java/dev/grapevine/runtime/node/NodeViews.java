@@ -55,6 +55,7 @@ public final class NodeViews {
     private volatile @Nullable TlsStatus tls;
     private volatile boolean isPartial;
     private Supplier<OptionalInt> badLinks = OptionalInt::empty;
+    private volatile int maxLinks = Integer.MAX_VALUE;
     private volatile List<LinkStatus> links = List.of();
 
     /** The subscriptions that have received elements since the last {@link #wake()}. */
@@ -163,6 +164,14 @@ public final class NodeViews {
 
     void linksSampled(List<LinkStatus> sample) {
         links = sample;
+    }
+
+    void setMaxLinks(int limit) {
+        maxLinks = limit;
+    }
+
+    public int maxLinks() {
+        return maxLinks;
     }
 
     public List<LinkStatus> links() {

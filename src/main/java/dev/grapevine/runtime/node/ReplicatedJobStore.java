@@ -11,6 +11,7 @@ import dev.grapevine.protocol.step.Input.Confirm.What;
 import dev.grapevine.protocol.stores.replica.VoterSet;
 import dev.grapevine.runtime.call.JobStore;
 import dev.grapevine.runtime.cluster.QuorumView;
+import dev.grapevine.runtime.store.ConfirmationTracker;
 import dev.grapevine.runtime.store.StoreView;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -111,6 +112,14 @@ final class ReplicatedJobStore implements JobStore {
     @Override
     public void checkDisks() {
         disks.check();
+    }
+
+    @Override
+    public void checkLinks() {
+        if (VoterSet.majorityOf(node.views().members().members().size()) - 1
+                > node.views().maxLinks()) {
+            throw new IllegalStateException("Cannot order jobs with a key. " + ConfirmationTracker.TOO_MANY_LINKS);
+        }
     }
 
     @Override

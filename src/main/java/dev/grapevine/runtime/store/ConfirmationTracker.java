@@ -30,7 +30,7 @@ import reactor.core.publisher.MonoSink;
  */
 public final class ConfirmationTracker {
 
-    private static final String TOO_MANY_LINKS = "That needs links to more members than maxConnections"
+    public static final String TOO_MANY_LINKS = "That needs links to more members than maxConnections"
             + " (grapevine.links.max-connections) allows. Raise it above the cluster's size on all members";
 
     private record Call(MonoSink<Void> sink, String store, Replicas replicas, What condition) {}

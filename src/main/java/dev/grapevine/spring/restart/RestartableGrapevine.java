@@ -177,6 +177,11 @@ public final class RestartableGrapevine implements Grapevine {
     }
 
     @Override
+    public int maxLinks() {
+        return node.maxLinks();
+    }
+
+    @Override
     public NodeHealth currentHealth() {
         return node.currentHealth();
     }

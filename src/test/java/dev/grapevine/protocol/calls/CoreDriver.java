@@ -183,6 +183,11 @@ final class CoreDriver implements ClusterView {
     }
 
     @Override
+    public boolean exceedsMaxLinks() {
+        return false;
+    }
+
+    @Override
     public boolean hasUnstoredData() {
         return hasUnstoredData;
     }
