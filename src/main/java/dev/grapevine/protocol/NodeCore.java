@@ -554,6 +554,9 @@ public final class NodeCore {
         if (!stores.isInInitialSync()) {
             return;
         }
+        if (overlay.isPartial()) {
+            stores.awaitedPeers().forEach(peer -> overlay.demand(peer, now, out));
+        }
         stores.advanceInitialSync(
                 overlay.search(),
                 peer -> swim.knowsMembersOf(peer, now, fromSwim(now)) && hasMetMembers(now),

@@ -23,6 +23,7 @@ class RollingRestartTest {
 
     @ParameterizedTest
     @EnumSource(names = {"PARTIAL", "CROSSING"})
+    @Tag("full")
     void writesOutliveRollingRestartsBeyondAFullMesh(OverlayMode mode) {
         restartAll(mode, 16);
     }

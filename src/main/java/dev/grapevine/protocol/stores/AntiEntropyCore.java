@@ -534,6 +534,11 @@ public final class AntiEntropyCore {
         return readiness.isInProgress();
     }
 
+    /** Returns the peers to which the initial sync needs links. */
+    public List<Origin> awaitedPeers() {
+        return readiness.awaitedPeers();
+    }
+
     /** Returns whether the initial sync is in progress and has no ready peer to sync from. */
     public boolean lacksReadyPeer() {
         return isInInitialSync() && !readiness.hasReadyPeer();

@@ -291,12 +291,14 @@ final class ConfirmationCoordinator {
 
     /** Returns why too few members have confirmed; {@code copies} is null if the call has not ended its read. */
     private Verdict diagnose(PendingCall call, Set<Origin> members, int needed, @Nullable Set<Origin> copies) {
-        if (!demand.isPossible(
-                Math.min(members.size(), Math.max(needed - 1, call.wanted.majority() ? recovery.neededPeers() : 0)))) {
+        Set<Origin> answered = copies == null ? call.peers(members, progress -> progress.caughtUp) : copies;
+        boolean lacksVotes = answered.size() + 1 >= needed;
+        // The first votes of a cluster take links to all members.
+        boolean needsAll = call.wanted.majority() && (lacksVotes || !recovery.votes());
+        if (!demand.isPossible(needsAll ? members.size() - 1 : Math.min(members.size(), needed - 1))) {
             return Verdict.TOO_MANY_LINKS;
         }
-        Set<Origin> answered = copies == null ? call.peers(members, progress -> progress.caughtUp) : copies;
-        return answered.size() + 1 >= needed ? Verdict.RECOVERING : Verdict.LATE;
+        return lacksVotes ? Verdict.RECOVERING : Verdict.LATE;
     }
 
     private boolean advanceVisible(PendingCall call, Set<Origin> present, Time now, Effects out) {

@@ -110,6 +110,15 @@ final class InitialSyncTracker {
         return reference != null || peers.values().stream().anyMatch(SyncSource::isReady);
     }
 
+    /** Returns the peers from which this member has yet to hear. Only a link tells it that they no longer lack data. */
+    List<Origin> awaitedPeers() {
+        Stream<SyncSource> linked =
+                sources().filter(peer -> peer.lacksData || peer.list == null || peer.equals(reference));
+        return Stream.concat(linked, lost.values().stream())
+                .map(peer -> peer.origin)
+                .toList();
+    }
+
     boolean joinsRunningCluster() {
         return isInProgress() && sources().anyMatch(peer -> peer.wasReady);
     }

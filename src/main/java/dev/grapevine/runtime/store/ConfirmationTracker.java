@@ -174,9 +174,11 @@ public final class ConfirmationTracker {
                     case TOO_MANY_LINKS -> ". " + TOO_MANY_LINKS;
                     default -> " in time";
                 };
+        boolean lacksVotes = result.verdict() == Effect.Confirmed.Verdict.RECOVERING
+                || result.verdict() == Effect.Confirmed.Verdict.TOO_MANY_LINKS;
         String counts = ". Members required: " + result.needed() + "; confirmed: " + (confirmedBy.size() + 1) + " ("
                 + names + ")";
-        if (result.verdict() == Effect.Confirmed.Verdict.RECOVERING && confirmedBy.size() + 1 >= result.needed()) {
+        if (lacksVotes && confirmedBy.size() + 1 >= result.needed()) {
             counts += ", not all of which count";
         }
         if (call.replicas.needsExpected() && quorum.absence().voters() > 0 && !isLocalFailure(result.verdict())) {
