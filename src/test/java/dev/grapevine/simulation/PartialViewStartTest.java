@@ -4,7 +4,9 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.LogLines;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.lease.Schedule;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.transport.LinkLimits;
 import java.util.Random;
@@ -69,6 +71,23 @@ class PartialViewStartTest {
         assertThat(cluster.await(errors.collectList(), ofSeconds(10)))
                 .hasSize(MEMBERS)
                 .allMatch(error -> error.contains("grapevine.links.max-connections"));
+    }
+
+    @Test
+    void schedulesNameMaxConnectionsIfFoundingExceedsIt() {
+        SimulatedCluster cluster = builder()
+                .expectedMembers(MEMBERS)
+                .links(LinkLimits.defaults().withMaxConnections(18))
+                .start();
+        cluster.advance(ofSeconds(10));
+        IntStream.range(0, MEMBERS).forEach(member -> cluster.node(member)
+                .leases(Replicas.majority())
+                .schedule("task", Schedule.fixedRate(ofSeconds(5)), (lease, planned) -> Mono.empty())
+                .subscribe());
+
+        assertThat(LogLines.of("dev.grapevine.runtime.lease.TaskRunner", () -> cluster.advance(ofSeconds(20))))
+                .isNotEmpty()
+                .allMatch(line -> line.contains("grapevine.links.max-connections"));
     }
 
     private static SimulatedClusterBuilder builder() {

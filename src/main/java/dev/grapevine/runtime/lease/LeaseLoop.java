@@ -293,13 +293,17 @@ final class LeaseLoop {
 
     private String describe(Reason reason, LeaseRequest request) {
         Throwable failure = failure(request);
+        String limit = node.exceedsMaxLinks()
+                ? ". The cluster has more members than maxConnections (grapevine.links.max-connections) allows links to"
+                : "";
         return switch (reason) {
             case UNCONFIRMED ->
                 failure == null
-                        ? request.options.rule() + " did not confirm in time"
+                        ? request.options.rule() + " did not confirm in time" + limit
                         : Failures.describe(failure, request.options.rule(), node);
             case UNDECIDED ->
-                "an attempt to acquire or release it has not ended in time. Its member may be slow or have crashed";
+                "an attempt to acquire or release it has not ended in time. Its member may be slow or have crashed"
+                        + limit;
             case SUPERSEDED -> "another member has acquired it with a higher token";
             case ORPHANED -> "this member has left the cluster, and no other remains";
             case STOPPING -> LeaseRuntime.STOPPING;

@@ -44,6 +44,9 @@ public interface LeaseNode {
     /** Returns the number of members in partial-view mode, and 0 in a full mesh. */
     int partialViewSize();
 
+    /** Returns whether there are more members than this one may link to. */
+    boolean exceedsMaxLinks();
+
     int expectedMembers();
 
     /** Returns the likely reason why no majority has confirmed a call, and its remedy. */

@@ -77,6 +77,11 @@ public record LeaseNodeAdapter(
     }
 
     @Override
+    public boolean exceedsMaxLinks() {
+        return members().size() - 1 > node.views().maxLinks();
+    }
+
+    @Override
     public int partialViewSize() {
         return node.views().isPartial() ? members().size() : 0;
     }
