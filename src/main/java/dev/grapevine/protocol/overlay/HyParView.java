@@ -192,9 +192,8 @@ final class HyParView {
             active.all().forEach(peer -> send(peer, new Neighbour(false), out));
         }
         requests.fill(now, out);
-        if (partial && now - nextRenewal >= 0) {
+        if (partial && now - nextRenewal >= 0 && requests.renew(now, out)) {
             nextRenewal = now + backoff.jittered(settings.renewInterval().toNanos());
-            requests.renew(now, out);
         }
     }
 

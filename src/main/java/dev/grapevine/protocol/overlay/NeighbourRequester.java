@@ -145,16 +145,18 @@ final class NeighbourRequester {
         }
     }
 
-    /** Asks a random present member even if the view is full. Either side evicts a neighbour if necessary. */
-    void renew(long now, Effects out) {
+    /**
+     * Asks a random present member even if the view is full. Either side evicts a neighbour if necessary.
+     *
+     * @return false if nobody could be asked now
+     */
+    boolean renew(long now, Effects out) {
         Origin drawn = context.drawPresent();
         if (drawn == null || active.requests() > 0 || active.holds(drawn)) {
-            return;
+            return false;
         }
         Address address = context.addressOf(drawn);
-        if (address != null) {
-            ask(drawn, address, true, now, out);
-        }
+        return address != null && ask(drawn, address, true, now, out);
     }
 
     private @Nullable Origin candidate(Set<Origin> notNow) {
