@@ -724,9 +724,9 @@ public final class NodeCore {
             topics.memberGone(origin, now, out); // its last messages precede its removal
             calls.memberGone(origin);
         } else if (changed.status().isPresent()) {
-            topics.memberPresent(origin, now, out);
             tailLoss.changed(origin, changed.status(), now.nanos());
             if (!overlay.sees(origin)) {
+                topics.memberPresent(origin, now, out);
                 calls.memberAdded(origin);
             }
         }

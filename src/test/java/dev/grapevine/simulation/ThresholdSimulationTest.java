@@ -28,7 +28,7 @@ import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A cluster crosses {@code maxPeers} while all members publish and call, on a network without faults. */
+/** A cluster crosses {@code maxPeers} while all members publish. */
 @NullMarked
 @Tag("ci")
 class ThresholdSimulationTest {
@@ -107,6 +107,81 @@ class ThresholdSimulationTest {
         });
     }
 
+    @Test
+    void aTopicThatStartsInAPartitionArrivesWholeInWhicheverModeItHeals() {
+        Seeds.run(NAME, 60, seed -> {
+            SimulationRandom random = SimulationRandom.derive(seed, "partition");
+            SimulatedCluster cluster = settled(seed, 10, 8, 4);
+            int cutOff = 1 + random.nextInt(5);
+            int remaining = 10 - random.nextInt(3);
+            List<List<String>> received = IntStream.range(0, remaining)
+                    .mapToObj(member -> {
+                        List<String> values = new ArrayList<>();
+                        cluster.node(member)
+                                .topic("t", Codecs.utf8())
+                                .messages()
+                                .map(Message::value)
+                                .subscribe(values::add);
+                        return values;
+                    })
+                    .toList();
+
+            cluster.partition(range(0, cutOff), range(cutOff, 10));
+            IntStream.range(remaining, 10).forEach(cluster::stop);
+            cluster.advance(ofMillis(random.nextLong(20_000)));
+            List<String> sent =
+                    IntStream.range(0, remaining).mapToObj(Integer::toString).toList();
+            IntStream.range(0, remaining)
+                    .forEach(member -> cluster.await(
+                            cluster.node(member).topic("t", Codecs.utf8()).publish(sent.get(member)), ofSeconds(1)));
+            cluster.advance(ofMillis(random.nextLong(10_000)));
+            cluster.heal();
+            cluster.advance(ofSeconds(50));
+
+            assertThat(received).allSatisfy(values -> assertThat(values).containsExactlyInAnyOrderElementsOf(sent));
+        });
+    }
+
+    @Test
+    void aSwitchOfModesGivesNewMembersNoEarlierMessagesOrGaps() {
+        Seeds.run(NAME, 20, seed -> {
+            SimulatedCluster cluster = settled(seed, 8, 8, 4);
+            IntStream.range(0, 8)
+                    .forEach(member -> cluster.await(
+                            cluster.node(member).topic("t", Codecs.utf8()).publish("early"), ofSeconds(1)));
+            cluster.advance(ofSeconds(2));
+            List<Delivery<String>> deliveries = new ArrayList<>();
+            cluster.onStart((member, node) ->
+                    node.topic("t", Codecs.utf8()).deliveries().subscribe(deliveries::add));
+
+            cluster.grow(9);
+            cluster.advance(ofSeconds(seed % 10));
+            cluster.grow(10);
+            cluster.advance(ofSeconds(40));
+
+            assertThat(deliveries).isEmpty();
+        });
+    }
+
+    private static Set<Integer> range(int from, int to) {
+        return Set.copyOf(IntStream.range(from, to).boxed().toList());
+    }
+
+    private static SimulatedCluster settled(long seed, int members, int maxPeers, int neighbours) {
+        SimulatedCluster cluster = SimulatedCluster.builder()
+                .members(members)
+                .seed(seed)
+                .encoding(seed % 4 == 0)
+                .latency(ofMillis(1), ofMillis(5))
+                .settings(NodeSettings.defaults().withOverlay(overlay -> overlay.withMaxPeers(maxPeers)
+                        .withViews(views -> views.withViews(neighbours, 24))))
+                .replay(Seeds.replay(NAME, seed))
+                .start();
+        cluster.awaitMembership(ofMinutes(1));
+        cluster.advance(ofSeconds(15));
+        return cluster;
+    }
+
     private static final class Run {
         final SimulatedCluster cluster;
         private final Map<Integer, Integer> accepted = new TreeMap<>();
@@ -115,17 +190,7 @@ class ThresholdSimulationTest {
         private final Disposable.Composite load = Disposables.composite();
 
         Run(long seed, int members, int maxPeers, int neighbours) {
-            cluster = SimulatedCluster.builder()
-                    .members(members)
-                    .seed(seed)
-                    .encoding(seed % 4 == 0)
-                    .latency(ofMillis(1), ofMillis(5))
-                    .settings(NodeSettings.defaults().withOverlay(overlay -> overlay.withMaxPeers(maxPeers)
-                            .withViews(views -> views.withViews(neighbours, 24))))
-                    .replay(Seeds.replay(NAME, seed))
-                    .start();
-            cluster.awaitMembership(ofMinutes(1));
-            cluster.advance(ofSeconds(15));
+            cluster = settled(seed, members, maxPeers, neighbours);
             cluster.await(service(0).serve(request -> Mono.just("pong")), ofMinutes(1));
             cluster.onStart((member, node) -> start(member));
             cluster.advance(ofSeconds(1));

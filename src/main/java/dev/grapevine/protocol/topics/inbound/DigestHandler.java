@@ -80,7 +80,7 @@ final class DigestHandler {
 
     private void learn(InboundStream stream, StreamState state, Neighbour treeSender, long now, Effects out) {
         long start = treeSender.isInitial() ? state.start() : 1;
-        if (treeSender.isInitial()) {
+        if (treeSender.isInitial() && neighbours.isJoining(now)) {
             stream.progress().beginsBefore(start, now);
         }
         boolean hasNext = state.retained() <= stream.next() && stream.next() <= state.last();

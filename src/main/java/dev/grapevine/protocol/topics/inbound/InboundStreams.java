@@ -122,6 +122,9 @@ public final class InboundStreams {
         publishers.clear(now);
         table.retainIn(partial ? forwarded : null);
         table.forEach(stream -> {
+            if (partial && stream.isOpen() && isPresent.test(stream.origin())) {
+                digests.adopt(stream, now); // a member that switched earlier may have missed it
+            }
             stream.resetAdvance();
             transfers.reschedule(stream, now);
             stream.requests().reschedule(Long.MAX_VALUE, now);

@@ -155,6 +155,9 @@ final class NeighbourRepair {
             stream.abandon(gone, now, out);
             return;
         }
+        if (round.isAnyEvicted()) {
+            turnsToPublisher(stream, now, out); // after the last round it may have evicted the messages too
+        }
         // Wait longer for a large message, which a neighbour may still be fetching, and for the tail of a stream, which
         // blocks no later messages.
         boolean extended =

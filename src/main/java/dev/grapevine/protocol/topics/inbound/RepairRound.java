@@ -199,6 +199,11 @@ public final class RepairRound {
         return shouldGiveUp;
     }
 
+    /** Returns whether a neighbour in this round has passed the messages without retaining them. */
+    boolean isAnyEvicted() {
+        return anyEvicted;
+    }
+
     int rounds() {
         return rounds;
     }

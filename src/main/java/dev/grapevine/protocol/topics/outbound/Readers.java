@@ -131,8 +131,9 @@ final class Readers {
     void memberGone(Origin member) {
         RemoteReader last = linked.remove(member);
         RemoteReader reader = last == null ? unlinked.remove(member) : last;
-        if (reader != null && !topology.isPartial()) {
-            keep(member, reader.starts(), removed, Limits.REMOVED_PEERS);
+        // A member that arrived in partial-view mode may have no reader, and may return in a full mesh.
+        if (reader != null || (topology.wasEverPartial() && !removed.containsKey(member))) {
+            keep(member, reader == null ? FROM_FIRST : reader.starts(), removed, Limits.REMOVED_PEERS);
             while (removed.values().stream().mapToLong(StreamStarts::size).sum() > MAX_REMOVED_STARTS) {
                 removed.remove(removed.keySet().iterator().next());
             }

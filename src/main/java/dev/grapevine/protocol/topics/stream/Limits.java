@@ -142,7 +142,7 @@ public final class Limits {
     public static final int UNLINKED_PEERS = 4096;
 
     /** Maximum removed members whose start positions are kept: the default size limit of a full mesh. */
-    public static final int REMOVED_PEERS = 64;
+    public static final int REMOVED_PEERS = 256;
 
     /**
      * Maximum departed origins whose streams are kept, so that a return yields no duplicates. The eldest goes first.

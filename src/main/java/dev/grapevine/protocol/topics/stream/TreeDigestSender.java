@@ -169,6 +169,17 @@ public final class TreeDigestSender {
             return;
         }
         stream.isDigestPending = false;
+        scheduleIdleDigest(stream, now);
+    }
+
+    /** Schedules the idle digests of a stream that arrived in a full mesh, where nothing is forwarded or advertised. */
+    public void adopt(KnownStream stream, long now) {
+        stream.changedAt = now;
+        stream.idleRepeatsLeft = Limits.IDLE_DIGEST_REPEATS;
+        scheduleIdleDigest(stream, now);
+    }
+
+    private void scheduleIdleDigest(KnownStream stream, long now) {
         if (stream.idleRepeatsLeft-- > 0) {
             if (quiet.isEmpty()) {
                 idleDue = pacer.nextIdle(now);
