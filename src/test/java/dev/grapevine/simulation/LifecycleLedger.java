@@ -3,6 +3,9 @@ package dev.grapevine.simulation;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.topic.Delivery;
+import dev.grapevine.topic.Gap;
+import dev.grapevine.topic.Message;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,18 +43,37 @@ final class LifecycleLedger {
     final LeaseChecker leases = new LeaseChecker(detail -> violated("a lease has one holder", detail));
 
     private final SimulatedCluster cluster;
+    private final OverlayMode mode;
+    private final List<Gap<String>> gaps = new ArrayList<>();
     private final List<Promise> promises = new ArrayList<>();
     private final Map<String, String> violations = new TreeMap<>();
     private final Map<Integer, Duration> failedAt = new HashMap<>();
     private final Map<Integer, Duration> recoveredAt = new HashMap<>();
     private boolean hasSecondFounder;
 
-    LifecycleLedger(SimulatedCluster cluster) {
+    LifecycleLedger(SimulatedCluster cluster, OverlayMode mode) {
+        this.mode = mode;
         this.cluster = cluster;
-        cluster.node(WITNESS)
-                .topic("orders", Codecs.utf8())
-                .messages()
-                .subscribe(message -> received.add(message.value()), cluster::broken);
+        cluster.node(WITNESS).topic("orders", Codecs.utf8()).deliveries().subscribe(this::record, cluster::broken);
+    }
+
+    private void record(Delivery<String> delivery) {
+        if (delivery instanceof Message<String> message) {
+            received.add(message.value());
+        } else if (delivery instanceof Gap<String> gap) {
+            gaps.add(gap);
+        }
+    }
+
+    /** Only its publisher retains a message from before a switch of modes, and it is not asked once it has left. */
+    boolean isGapAfterSwitch(int member, long sequence) {
+        return mode == OverlayMode.CROSSING
+                && wasSeparated(member)
+                && !cluster.isRunning(member)
+                && gaps.stream()
+                        .anyMatch(gap -> gap.publisher().equals(cluster.origin(member))
+                                && gap.from() <= sequence
+                                && sequence <= gap.to());
     }
 
     ReplicatedMap<String, String> catalog(int member) {
@@ -63,11 +85,14 @@ final class LifecycleLedger {
     }
 
     Mono<Void> fill() {
+        Map<String, String> accounts = new TreeMap<>();
+        for (int member = 1; member < mode.members(3); member++) {
+            accounts.put("token " + member, "valid");
+            accounts.put("balance " + member, "100");
+        }
         return catalog(WITNESS)
                 .putAll(Flux.range(0, ENTRIES).map(i -> Map.entry("item " + i, "x".repeat(700))))
-                .then(accounts(WITNESS)
-                        .putAll(Map.of(
-                                "token 1", "valid", "token 2", "valid", "balance 1", "100", "balance 2", "100")));
+                .then(accounts(WITNESS).putAll(accounts));
     }
 
     void failed(int member) {

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -135,14 +136,15 @@ final class LifecycleMember {
     }
 
     private String produce() {
-        String item = "item " + ++requests + " of node " + index;
+        int sequence = ++requests;
+        String item = "item " + sequence + " of node " + index;
         // A subscriber is not owed what was published in another cluster.
         boolean isMember = wasListed;
         promise(
                 node.topic("orders", Codecs.utf8()).publish(item),
                 "retained messages arrive",
                 item,
-                () -> !isMember || ledger.received.contains(item));
+                () -> !isMember || ledger.received.contains(item) || ledger.isGapAfterSwitch(index, sequence));
         if (hasWrites()) {
             promise(ledger.accounts(index).put(item, "new"), "writes hold", item, () -> ledger.accounts(0)
                     .containsKey(item));
@@ -242,7 +244,8 @@ final class LifecycleMember {
         return switch (phase) {
             case UNLINKED -> true;
             case LINKED -> hasMetPeer || cluster.bytesSent(index, 0) > 0;
-            case SYNCING -> cluster.bytesSent(0, index) > 20_000 || isReady();
+            case SYNCING ->
+                IntStream.range(0, index).anyMatch(source -> cluster.bytesSent(source, index) > 20_000) || isReady();
             case SERVING -> isReady();
             case LEAVE_ANNOUNCED -> hasAnnouncedLeave || node.currentState() == JoinState.LEFT;
             case DRAINING ->

@@ -1,11 +1,13 @@
 package dev.grapevine.simulation;
 
+import dev.grapevine.protocol.NodeSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -74,6 +76,7 @@ final class LifecycleScenario {
     private static final Duration OUTAGE = Duration.ofSeconds(30);
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
+    private final OverlayMode mode;
     private final Phase phase;
     private final Fault fault;
     private final Peer peerPhase;
@@ -89,6 +92,11 @@ final class LifecycleScenario {
     private @Nullable LifecycleMember isolated;
 
     LifecycleScenario(Phase phase, long seed) {
+        this(phase, seed, OverlayMode.MESH);
+    }
+
+    LifecycleScenario(Phase phase, long seed, OverlayMode mode) {
+        this.mode = mode;
         this.phase = phase;
         random = SimulationRandom.derive(seed, phase.name());
         fault = select(Fault.values(), seed);
@@ -99,11 +107,12 @@ final class LifecycleScenario {
         SimulatedClusterBuilder builder = SimulatedCluster.builder()
                 .members(1)
                 .seed(seed)
+                .settings(mode.apply(NodeSettings.defaults(), mode.members(2), seed / Ending.values().length))
                 .latency(Duration.ofMillis(5), Duration.ofMillis(2))
                 .replay(Seeds.replay("LifecycleSimulationTest", seed));
         cluster = (load == Load.LEASES ? builder.expectedMembers(3) : builder).start();
         cluster.faults().bandwidth(500_000); // so that a sync has a middle
-        ledger = new LifecycleLedger(cluster);
+        ledger = new LifecycleLedger(cluster, mode);
         witness = new LifecycleMember(cluster, ledger, load);
         members.add(witness);
     }
@@ -127,6 +136,7 @@ final class LifecycleScenario {
     void run() {
         try {
             cluster.await(witness.node.ready().then(ledger.fill()), TIMEOUT);
+            addBystanders();
             LifecycleMember subject = phase.compareTo(Phase.SERVING) < 0 ? faultWhileJoining() : faultWhileLeaving();
             await("the subject's exit", () -> !subject.isRunning());
             members.forEach(LifecycleMember::endRequests);
@@ -144,6 +154,13 @@ final class LifecycleScenario {
         }
         if (!ledger.violations().isEmpty()) {
             throw cluster.failure(this + ": " + ledger.violations());
+        }
+    }
+
+    private void addBystanders() {
+        if (mode != OverlayMode.MESH) {
+            IntStream.range(1, mode.members(1)).forEach(member -> addReady());
+            cluster.advance(Duration.ofSeconds(15)); // until the links outside the views have closed
         }
     }
 
@@ -319,7 +336,7 @@ final class LifecycleScenario {
 
     @Override
     public String toString() {
-        return "%s, fault %s, peer %s, %s, load %s, handlers %s"
-                .formatted(phase, fault, peerPhase, ending, load, handlers);
+        return "%s, %s, fault %s, peer %s, %s, load %s, handlers %s"
+                .formatted(mode, phase, fault, peerPhase, ending, load, handlers);
     }
 }

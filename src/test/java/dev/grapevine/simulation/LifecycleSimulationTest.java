@@ -16,6 +16,15 @@ class LifecycleSimulationTest {
         Seeds.run("LifecycleSimulationTest", LifecycleScenario.CELLS, seed -> new LifecycleScenario(phase, seed).run());
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"PARTIAL", "CROSSING"})
+    void aFaultBeyondAFullMeshLosesOnlyWhatNoReachableMemberHad(OverlayMode mode) {
+        LifecycleScenario.Phase[] phases = LifecycleScenario.Phase.values();
+        Seeds.run("LifecycleSimulationTest", LifecycleScenario.CELLS, seed -> new LifecycleScenario(
+                        phases[(int) (seed % phases.length)], seed, mode)
+                .run());
+    }
+
     @Test
     void aJoinerThatCompletesAfterItsTimeoutRepeatsItsEarlyRemovals() {
         new LifecycleScenario(LifecycleScenario.Phase.SYNCING, 48).run();
