@@ -140,14 +140,18 @@ class ShortLivedCountersTest extends StateScenario {
 
     @Test
     @Tag("full")
-    void onlyTheLatestResetCountersOfAbsentWritersAreKept() {
+    void onlyTheLatestResetCountersOfKilledWritersAreKept() {
         start(3, 1);
         List<String> names = IntStream.range(0, 1100).mapToObj(i -> "c" + i).toList();
         for (List<String> batch : List.of(names.subList(0, 76), names.subList(76, 1100))) {
             await(Flux.fromIterable(batch)
                     .flatMap(name -> cluster.node(2).counter(name).add(1))
                     .then());
-            roll(2);
+            pass(1);
+            cluster.crash(2);
+            pass(2);
+            cluster.restart(2);
+            await(cluster.node(2).ready());
             await(Flux.fromIterable(batch)
                     .flatMap(name -> cluster.node(0).counter(name).reset())
                     .then());
