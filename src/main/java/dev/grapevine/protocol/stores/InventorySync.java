@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Pulls the list of all stores, including tombstones, from each newly linked peer, and fetches what is missing locally.
  *
- * <p>Peers are queried one at a time: after the first, the tombstones usually have the same hash and are not listed
+ * <p>Peers are queried one at a time, unless a vote waits for them. After the first,
+ * the tombstones usually have the same hash and are not listed
  * again. The next page is requested when the previous one is applied, which bounds the memory. Horizons decide which
  * tombstones may be evicted, so they are listed ahead, on a first page with a single other store.
  */
@@ -43,6 +44,10 @@ final class InventorySync {
         private long census;
         private long retryAt;
         private int retries;
+
+        boolean isInProgress() {
+            return retries > 0 || !missing.isEmpty();
+        }
     }
 
     private final StoreRegistry stores;
@@ -188,14 +193,19 @@ final class InventorySync {
     }
 
     private void askNext(Time now, Effects out) {
-        if (scans.containsKey(asked) && now.nanos() - askedAt < RETRY_NANOS) {
-            return;
+        long free = scans.containsKey(asked) && now.nanos() - askedAt < RETRY_NANOS ? 0 : 1;
+        if (recovery.isJoiningVoters()) { // its vote would otherwise take a round trip for each member of a majority
+            free = Math.max(
+                    free,
+                    MAX_PARALLEL
+                            - scans.values().stream().filter(Scan::isInProgress).count());
         }
-        for (Map.Entry<Origin, Scan> entry : scans.entrySet()) {
+        for (var all = scans.entrySet().iterator(); free > 0 && all.hasNext(); ) {
+            Map.Entry<Origin, Scan> entry = all.next();
             Scan scan = entry.getValue();
             if (scan.cursor != null && scan.missing.isEmpty() && now.nanos() - scan.retryAt >= 0) {
                 ask(entry.getKey(), scan, now, out);
-                return;
+                free--;
             }
         }
     }

@@ -98,6 +98,13 @@ final class VoterTracker {
         return census.isRestarted() && !census.hasPredecessor(CensusEntry::counts);
     }
 
+    /** Returns whether this member has synced with a voter, and needs more of them for its own vote. */
+    boolean isJoiningVoters() {
+        return !isRecovered()
+                && writers.expected() > 0
+                && synced.values().stream().anyMatch(Peer::isRecovered);
+    }
+
     boolean isRestarted() {
         return census.isRestarted();
     }
