@@ -96,7 +96,8 @@ final class PingTracker {
         if (awaited == NONE || sequence < awaited || sequence > latest) {
             return;
         }
-        long waited = now - awaitedSince;
+        // An earlier ping that has no answer by now was dropped, which shows no backlog.
+        long waited = now - (sequence == latest ? pingedAt : awaitedSince);
         if (sequence == awaited) {
             roundTrip = waited;
             minRoundTrip = minRoundTrip == NONE ? waited : Math.min(minRoundTrip, waited);
