@@ -222,8 +222,8 @@ final class HyParView {
         ActiveView.Request request = active.request(from);
         if (active.drop(from, out)) {
             remember(from);
-            requests.refusedBy(from);
             requests.resetBackoff(now);
+            requests.refusedBy(from);
         } else if (request != null && request.sent) {
             active.removeRequest(from);
             requests.refusedBy(from);

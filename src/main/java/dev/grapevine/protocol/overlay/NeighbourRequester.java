@@ -80,6 +80,9 @@ final class NeighbourRequester {
     void resetBackoff(long now) {
         failures = 0;
         nextRequest = now;
+        if (active.size() == 0) {
+            refused.clear(); // its requests are urgent now, which nobody refuses
+        }
     }
 
     /** Records a new neighbour. */
