@@ -50,10 +50,8 @@ class ServiceThreadsTest {
                 .serve(concurrency, request -> blocking.handle(request.value()))
                 .block(PATIENCE);
         int calls = 3 * concurrency;
-        // The test holds every call until the last thread has started, however long a busy machine takes for that.
-        CallOptions patient = CallOptions.defaults().withTimeout(PATIENCE);
         CompletableFuture<Long> replies = Flux.range(0, calls)
-                .flatMap(number -> service(number % 3, "slow").with(patient).request("v"), calls)
+                .flatMap(number -> service(number % 3, "slow").request("v"), calls)
                 .count()
                 .toFuture();
         blocking.awaitBlocked(concurrency);
