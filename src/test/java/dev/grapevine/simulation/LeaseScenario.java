@@ -1,13 +1,11 @@
 package dev.grapevine.simulation;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.grapevine.Grapevine;
+import dev.grapevine.codec.Codecs;
 import dev.grapevine.lease.Lease;
 import dev.grapevine.lease.LeaseException;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.lease.Schedule;
-import dev.grapevine.membership.LinkState;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.storage.SyncPolicy;
 import java.time.Duration;
@@ -35,7 +33,6 @@ final class LeaseScenario {
     private final SimulationRandom random;
     private final Replicas rule;
     private final boolean hasPartitions;
-    private final OverlayMode mode;
     private final SimulatedCluster cluster;
     private final LeaseChecker checker;
     private final Map<Integer, Leases> handles = new HashMap<>();
@@ -50,7 +47,6 @@ final class LeaseScenario {
     LeaseScenario(long seed, Replicas rule, boolean hasPartitions, OverlayMode mode) {
         this.random = SimulationRandom.derive(seed, "leases");
         this.rule = rule;
-        this.mode = mode;
         this.hasPartitions = hasPartitions;
         int members = mode.members(random.nextBoolean() ? 3 : random.nextInt(2, 6));
         SimulatedClusterBuilder builder = SimulatedCluster.builder()
@@ -156,17 +152,15 @@ final class LeaseScenario {
     private void settle() {
         running().forEach(member -> cluster.await(cluster.node(member).ready(), Duration.ofMinutes(5)));
         cluster.awaitMembership(DEADLINE);
-        await(this::hasAgreedLeader, "all members know the leader");
+        await(
+                () -> running().stream()
+                        .filter(member -> leaders.contains(cluster.node(member)))
+                        .anyMatch(leader -> running().stream().allMatch(member -> handles.get(member)
+                                .holder("leader")
+                                .filter(cluster.node(leader).self()::equals)
+                                .isPresent())),
+                "all members know the leader");
         load(upTo(4_000));
-    }
-
-    private boolean hasAgreedLeader() {
-        return running().stream()
-                .filter(member -> leaders.contains(cluster.node(member)))
-                .anyMatch(leader -> running().stream().allMatch(member -> handles.get(member)
-                        .holder("leader")
-                        .filter(cluster.node(leader).self()::equals)
-                        .isPresent()));
     }
 
     private void await(BooleanSupplier condition, String what) {
@@ -209,26 +203,12 @@ final class LeaseScenario {
 
     private void replaceCrash() {
         int member = victim();
-        boolean isHealing = hasPartitions
-                && mode == OverlayMode.MESH
-                && healthyLinks(member) < cluster.node(member).members().size() - 1;
         kill(member);
         if (random.nextBoolean()) { // otherwise the replacement may join first, and add to the size
             cluster.awaitMembership(DEADLINE);
         }
         load(upTo(15_000));
         cluster.replace(member);
-        // A member that was replaced in the partition has not regained its vote, so half of the voters may be lost.
-        if (isHealing && !cluster.runUntil(this::hasAgreedLeader, Duration.ofSeconds(30))) {
-            assertThat(cluster.await(cluster.node(member).retireAbsentMembers(), DEADLINE))
-                    .isOne();
-        }
-    }
-
-    private long healthyLinks(int member) {
-        return cluster.node(member).links().stream()
-                .filter(link -> link.state() == LinkState.HEALTHY)
-                .count();
     }
 
     private void kill(int member) {
@@ -341,6 +321,14 @@ final class LeaseScenario {
         if (change == 0) {
             cluster.awaitMembership(DEADLINE);
             retire(members.get(0));
+        } else if (change == 1) {
+            // Until the replaced members have synced, one more crash loses half of the voters: see VoterRetirementTest.
+            cluster.awaitMembership(DEADLINE);
+            for (int member : steady) {
+                cluster.await(
+                        cluster.node(member).map("any", Codecs.utf8()).caughtUp(Replicas.all(), Duration.ofSeconds(30)),
+                        DEADLINE);
+            }
         }
     }
 

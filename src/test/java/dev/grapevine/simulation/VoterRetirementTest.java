@@ -86,6 +86,32 @@ class VoterRetirementTest {
                 .containsExactly(remedy);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aReplacedMemberStandsInForNoKilledVoterUntilItRestartsOrThatIsRetired(boolean restarts) {
+        CensusCluster at = new CensusCluster(cluster(4));
+        at.stop(3);
+        at.cluster.partition(Set.of(0, 1, 3), Set.of(2));
+        at.pass(MINUTE);
+        at.start(3);
+        assertThat(at.confirms(3)).isTrue();
+        at.stop(1);
+        at.crash(3);
+        at.cluster.heal();
+        at.pass(MINUTE);
+        at.start(3);
+        assertThat(at.cluster.node(0).members()).hasSize(3);
+        assertThat(at.confirms(0)).isFalse();
+
+        if (restarts) {
+            at.stop(2);
+            at.start(2);
+        } else {
+            at.await(at.cluster.node(0).retireAbsentMembers());
+        }
+        assertThat(List.of(0, 2, 3)).allMatch(at::confirms);
+    }
+
     @Test
     void newMembersOnBothSidesOfAnEvenSplitGiveNeitherAMajority() {
         CensusCluster at = new CensusCluster(cluster(6));
