@@ -716,6 +716,7 @@ public final class NodeCore {
 
     private void memberChanged(Effect.MemberChanged changed, Time now) {
         Origin origin = changed.member().origin();
+        topics.resize(swim.present().size());
         topics.memberChanged(changed.member(), changed.status(), now, out);
         boolean over = !changed.status().isPresent() && !linked.contains(origin) && !relays.isDeparting(origin);
         if (over) {

@@ -16,7 +16,6 @@ class ChurnTest {
 
     /** Remembered by number and not by time: the 256 members that went last, and their streams. */
     private static final String OF_THE_GONE = "Inbound[ST].*|(new )?StreamIndex.*|DeadMembers.*|Departed.*"
-            + "|Readers.removed|new StreamStarts"
             + "|new (InboundS.*|Holes|ReorderBuffer|RepairRound|RetainedRuns|TreeEdges|BitSet|Origin)";
 
     private final ChurnSimulation churn = new ChurnSimulation(
@@ -50,7 +49,6 @@ class ChurnTest {
         assertThat(greatest.get("DialTargets.byAddress")).isLessThanOrEqualTo(MEMBERS + 1 + went);
         assertThat(greatest.get("HealthCore.watched")).isLessThanOrEqualTo(2 * MEMBERS);
         assertThat(greatest.get("ProbeRing.ring")).as("two rings").isLessThanOrEqualTo(4 * MEMBERS);
-        assertThat(greatest.get("Readers.removed")).isLessThanOrEqualTo(256);
         assertThat(greatest.get("InboundTable.gone")).isLessThanOrEqualTo(256);
         assertThat(greatest.get("DepartedMembers.members")).isLessThanOrEqualTo(256);
         assertThat(greatest.get("DeadMembers.lost")).isLessThanOrEqualTo(256);

@@ -610,6 +610,7 @@ public final class AntiEntropyCore {
             readiness.left(member);
         }
         census.memberChanged(member, status, now);
+        absentees.resize(writers.present());
         absentees.memberChanged(member, status, now);
         writers.memberChanged(member, status);
         stores.all().forEach(store -> store.replica().memberChanged(member));

@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Pulls the list of all stores, including tombstones, from each newly linked peer, and fetches what is missing locally.
  *
- * <p>Peers are queried one at a time, unless a vote waits for them. After the first,
- * the tombstones usually have the same hash and are not listed
- * again. The next page is requested when the previous one is applied, which bounds the memory. Horizons decide which
- * tombstones may be evicted, so they are listed ahead, on a first page with a single other store.
+ * <p>Peers are queried one at a time, unless a vote waits for them. After the first, the tombstones usually have the
+ * same hash and are not listed again. The next page is requested when the previous one is applied, which bounds the
+ * memory. Horizons decide which tombstones may be evicted, so they are listed ahead, on a first page with a single other
+ * store.
  */
 final class InventorySync {
 

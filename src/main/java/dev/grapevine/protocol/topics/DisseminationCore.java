@@ -504,6 +504,11 @@ public final class DisseminationCore implements PublishCapacity {
         replays.memberPresent(member, now.nanos());
     }
 
+    /** Records the number of present members. */
+    public void resize(int members) {
+        topology.resize(members);
+    }
+
     /** Records a member's new status. To be called before {@link #memberPresent} or {@link #memberGone}. */
     public void memberChanged(Member member, MemberStatus status, Time now, Effects out) {
         if (status == MemberStatus.DEAD && !topology.isPartial()) {

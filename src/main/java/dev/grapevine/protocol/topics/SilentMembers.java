@@ -34,7 +34,7 @@ final class SilentMembers {
     private final Topology topology;
     private final Neighbours neighbours;
 
-    /** At most {@link Limits#GONE_SOURCES}; further members count as terminated. */
+    /** At most {@link Topology#maxDeparted}; further members count as terminated. */
     private final Map<Origin, Silence> silent = new LinkedHashMap<>();
 
     /** The present members that have refused a connection since their last link. */
@@ -68,7 +68,7 @@ final class SilentMembers {
                 || status != MemberStatus.DEAD
                 || (topology.isPartial() && !isLinked && !isSilent.test(origin))) {
             silent.remove(origin);
-        } else if (silent.size() < Limits.GONE_SOURCES) {
+        } else if (silent.size() < topology.maxDeparted(Limits.GONE_SOURCES)) {
             silent.putIfAbsent(origin, new Silence(member, now));
         }
         return List.of();

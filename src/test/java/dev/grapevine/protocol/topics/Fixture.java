@@ -69,6 +69,10 @@ public final class Fixture {
         present.put(member, member(member));
     }
 
+    public void resize(int members) {
+        core.resize(members);
+    }
+
     public void memberPresent(Origin member) {
         present(member);
         core.memberPresent(member, now(), effects::add);

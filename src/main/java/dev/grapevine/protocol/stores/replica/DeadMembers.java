@@ -11,11 +11,12 @@ import java.util.Set;
 
 /**
  * Tracks the members that were declared dead without leaving. They may only be partitioned and return with writes that
- * no other member has, so no store prunes them. Bounded to the {@value #MAX_MEMBERS} most recently lost members.
+ * no other member has, so no store prunes them. Bounded to the {@value #MIN_CAPACITY} most recently lost members,
+ * or twice the peak size of a larger cluster.
  */
 public final class DeadMembers {
 
-    private static final int MAX_MEMBERS = 256;
+    private static final int MIN_CAPACITY = 256;
 
     private static final long HOUR_NANOS = 3_600_000_000_000L;
 
@@ -24,14 +25,21 @@ public final class DeadMembers {
 
     private final Set<Origin> left = new LinkedHashSet<>();
 
+    private int capacity = MIN_CAPACITY;
+
+    /** Records the number of present members, all of which a partition may remove. */
+    public void resize(int members) {
+        capacity = Math.max(capacity, 2 * members);
+    }
+
     public void memberChanged(Origin member, MemberStatus status, Time now) {
-        if (status == MemberStatus.LEFT && left.add(member) && left.size() > MAX_MEMBERS) {
+        if (status == MemberStatus.LEFT && left.add(member) && left.size() > capacity) {
             left.remove(left.iterator().next());
         }
         lost.remove(member);
         if (status == MemberStatus.DEAD) {
             lost.put(member, now.nanos());
-            if (lost.size() > MAX_MEMBERS) {
+            if (lost.size() > capacity) {
                 lost.remove(lost.keySet().iterator().next());
             }
         }

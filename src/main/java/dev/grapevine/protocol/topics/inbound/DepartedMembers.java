@@ -45,7 +45,7 @@ public final class DepartedMembers {
     void add(Origin member) {
         // A member declared dead may turn out to have left gracefully, unnoticed by most.
         members.putIfAbsent(member, false);
-        if (members.size() > Limits.GONE_SOURCES) {
+        if (members.size() > topology.maxDeparted(Limits.GONE_SOURCES)) {
             remove(members.keySet().iterator().next());
         }
     }

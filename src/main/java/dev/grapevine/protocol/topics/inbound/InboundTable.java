@@ -253,7 +253,7 @@ public final class InboundTable {
         }
         emptied.add(source);
         long positions = emptied.stream().mapToLong(InboundSource::positions).sum();
-        while (emptied.size() > Limits.GONE_SOURCES || positions > Limits.GONE_POSITIONS) {
+        while (emptied.size() > topology.maxDeparted(Limits.GONE_SOURCES) || positions > Limits.GONE_POSITIONS) {
             InboundSource eldest = emptied.iterator().next();
             positions -= eldest.positions();
             remove(eldest);

@@ -405,7 +405,7 @@ public final class LocalStreams {
 
     /** Prepares for the return of a member that is declared dead. */
     public void memberDied(Origin member, long now) {
-        missed.died(member, now);
+        missed.died(member, readers.maxRemoved(), now);
     }
 
     public void memberGone(Origin member) {

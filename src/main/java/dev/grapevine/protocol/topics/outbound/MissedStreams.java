@@ -26,9 +26,9 @@ final class MissedStreams {
 
     private final Map<Origin, Absence> absences = new LinkedHashMap<>();
 
-    void died(Origin member, long now) {
+    void died(Origin member, int maxMembers, long now) {
         absences.put(member, new Absence(new LinkedHashMap<>(starts(member)), now + MAX_ABSENCE_NANOS));
-        if (absences.size() > Limits.REMOVED_PEERS) {
+        if (absences.size() > maxMembers) {
             absences.remove(absences.keySet().iterator().next());
         }
     }

@@ -133,11 +133,15 @@ final class Readers {
         RemoteReader reader = last == null ? unlinked.remove(member) : last;
         // A member that arrived in partial-view mode may have no reader, and may return in a full mesh.
         if (reader != null || (topology.wasEverPartial() && !removed.containsKey(member))) {
-            keep(member, reader == null ? FROM_FIRST : reader.starts(), removed, Limits.REMOVED_PEERS);
+            keep(member, reader == null ? FROM_FIRST : reader.starts(), removed, maxRemoved());
             while (removed.values().stream().mapToLong(StreamStarts::size).sum() > MAX_REMOVED_STARTS) {
                 removed.remove(removed.keySet().iterator().next());
             }
         }
+    }
+
+    int maxRemoved() {
+        return topology.maxDeparted(Limits.REMOVED_PEERS);
     }
 
     /** Returns the start positions of a removed member, or null if they are not kept. */

@@ -141,15 +141,15 @@ public final class Limits {
     /** Maximum unlinked peers whose start positions are kept; the one unlinked longest is evicted first. */
     public static final int UNLINKED_PEERS = 4096;
 
-    /** Maximum removed members whose start positions are kept: the default size limit of a full mesh. */
-    public static final int REMOVED_PEERS = 256;
+    /** Removed members whose start positions are kept; {@linkplain Topology#maxDeparted more} in a larger cluster. */
+    public static final int REMOVED_PEERS = 64;
 
     /**
      * Maximum departed origins whose streams are kept, so that a return yields no duplicates. The eldest goes first.
      */
     public static final int GONE_SOURCES = 256;
 
-    /** The positions kept for departed publishers whose streams were evicted, of as many publishers again. */
+    /** The positions kept for departed publishers whose streams were evicted. */
     public static final int GONE_POSITIONS = 65_536;
 
     /** How long late messages of a dead publisher are collected before possible tail loss is reported again. */

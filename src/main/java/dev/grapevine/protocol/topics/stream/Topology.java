@@ -16,6 +16,7 @@ public final class Topology {
     private final Neighbours neighbours;
     private boolean isPartial;
     private boolean wasEverPartial;
+    private int peakMembers;
 
     public Topology(Neighbours neighbours) {
         this.neighbours = neighbours;
@@ -38,6 +39,16 @@ public final class Topology {
     public void switchTo(boolean partial) {
         isPartial = partial;
         wasEverPartial |= partial;
+    }
+
+    /** Records the number of present members. */
+    public void resize(int members) {
+        peakMembers = Math.max(peakMembers, members);
+    }
+
+    /** Returns how many departed members to remember: a partition may remove all, and a deploy as many again. */
+    public int maxDeparted(int atLeast) {
+        return Math.max(atLeast, 2 * peakMembers);
     }
 
     /** Returns whether the cluster is a full mesh and the peer is linked, so that it serves its streams directly. */

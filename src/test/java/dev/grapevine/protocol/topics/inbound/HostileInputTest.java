@@ -403,6 +403,18 @@ class HostileInputTest {
     }
 
     @Test
+    void noMessageIsRepeatedWhenAPartitionRemovesAThousandPublishers() {
+        node.resize(1_000);
+        for (long number = 10; number < 1_009; number++) {
+            node.receive(Fixture.origin(number), run(Fixture.origin(number), NEWS, 1, 1));
+            node.memberGone(Fixture.origin(number));
+        }
+
+        assertThat(node.receive(Fixture.origin(10), run(Fixture.origin(10), NEWS, 1, 1)))
+                .containsExactly(noted(ProtocolEvent.DUPLICATE_MESSAGE, 1));
+    }
+
+    @Test
     void anUnknownStreamThatOverflowsAndWhoseOriginGoesIsAGapAndLeavesNothingBehind() {
         Fixture small = new Fixture(Fixture.bounds(1024, 16, 10, 16));
         small.linkUp(ANN);

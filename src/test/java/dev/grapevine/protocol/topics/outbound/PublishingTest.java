@@ -192,6 +192,21 @@ class PublishingTest {
     }
 
     @Test
+    void aPeerKeepsItsStartWhenAPartitionRemovesAThousandMembers() {
+        node.resize(1_000);
+        node.linkUp(ANN);
+        node.linkDown(ANN);
+        node.memberGone(ANN);
+        for (int other = 2; other < 1_000; other++) {
+            node.memberPresent(Fixture.origin(100 + other));
+            node.memberGone(Fixture.origin(100 + other));
+        }
+        node.publish(1, 5);
+
+        assertThat(node.linkUp(ANN)).containsExactly(data(ANN, digest(SELF, NEWS, 1, 1, 5)));
+    }
+
+    @Test
     void nothingIsSentToAPeerWithoutALink() {
         node.linkUp(ANN);
         node.linkDown(ANN);
