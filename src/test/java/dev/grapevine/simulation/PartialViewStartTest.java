@@ -8,7 +8,10 @@ import dev.grapevine.LogLines;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.lease.Schedule;
 import dev.grapevine.replicated.Replicas;
+import dev.grapevine.topic.Topic;
 import dev.grapevine.transport.LinkLimits;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -51,6 +54,35 @@ class PartialViewStartTest {
             assertThat(IntStream.range(0, MEMBERS))
                     .allMatch(member ->
                             cluster.node(member).initialSync().unmetConditions().isEmpty());
+        });
+    }
+
+    @Test
+    void aJoinerThatReachesOnlyItsSeedReceivesNewMessagesPromptlyAndNoOldOnes() {
+        Seeds.run("PartialViewStartTest", 10, seed -> {
+            SimulatedCluster cluster = builder().seed(seed).start();
+            cluster.advance(ofSeconds(10));
+            Topic<String> topic = cluster.node(5).topic("t", Codecs.utf8());
+            cluster.await(topic.publish("old"), ofSeconds(1));
+            cluster.advance(ofSeconds(5));
+
+            cluster.grow(MEMBERS + 1);
+            cluster.partition(
+                    Set.of(MEMBERS),
+                    Set.copyOf(IntStream.range(1, MEMBERS).boxed().toList()));
+            List<String> received = new ArrayList<>();
+            cluster.node(MEMBERS)
+                    .topic("t", Codecs.utf8())
+                    .messages()
+                    .subscribe(message -> received.add(message.value()));
+            cluster.advance(ofMillis(500));
+            cluster.await(topic.publish("new"), ofSeconds(1));
+
+            cluster.advance(ofSeconds(3));
+            assertThat(received).containsExactly("new");
+            cluster.heal();
+            cluster.advance(ofSeconds(15));
+            assertThat(received).containsExactly("new");
         });
     }
 

@@ -52,6 +52,7 @@ final class NeighbourRequester {
     private int failures;
 
     private long nextRequest;
+    private long nextLinkedRequest;
 
     NeighbourRequester(
             ViewSettings settings, DialBackoff backoff, ViewContext context, ActiveView active, PassiveView passive) {
@@ -80,6 +81,7 @@ final class NeighbourRequester {
     void resetBackoff(long now) {
         failures = 0;
         nextRequest = now;
+        nextLinkedRequest = now + JOIN_NANOS;
         if (active.size() == 0) {
             refused.clear(); // its requests are urgent now, which nobody refuses
         }
@@ -126,6 +128,9 @@ final class NeighbourRequester {
 
     /** Requests the missing neighbours, unless a backoff is in effect. */
     void fill(long now, Effects out) {
+        if (seeking && active.size() == 0 && now - nextLinkedRequest >= 0) {
+            askLinked(now, out);
+        }
         if (!seeking || now - nextRequest < 0) {
             return;
         }
@@ -160,6 +165,15 @@ final class NeighbourRequester {
         }
         Address address = context.addressOf(drawn);
         return address != null && ask(drawn, address, true, now, out);
+    }
+
+    /** Dials may hang, and a node receives nothing meanwhile. Asking linked peers first would overload the seeds. */
+    private void askLinked(long now, Effects out) {
+        nextLinkedRequest = now + JOIN_NANOS;
+        context.open().stream()
+                .filter(peer -> isCandidate(peer) && context.addressOf(peer) != null)
+                .findFirst()
+                .ifPresent(peer -> ask(peer, context.addressOfPeer(peer), false, now, out));
     }
 
     private @Nullable Origin candidate(Set<Origin> notNow) {

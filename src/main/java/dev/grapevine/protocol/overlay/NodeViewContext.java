@@ -3,6 +3,7 @@ package dev.grapevine.protocol.overlay;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
+import java.util.List;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,11 @@ final class NodeViewContext implements ViewContext {
     @Override
     public @Nullable Origin drawPresent() {
         return present.isEmpty() ? null : present.random(random).origin();
+    }
+
+    @Override
+    public List<Origin> open() {
+        return links.select(link -> true).stream().map(OpenLink::origin).toList();
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.grapevine.protocol.overlay;
 
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Origin;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The access to membership and links that {@link HyParView} needs. */
@@ -15,6 +16,9 @@ interface ViewContext {
 
     /** Returns whether the link to a member is open and not released. */
     boolean isOpen(Origin member);
+
+    /** Returns the peers whose link is open and not released. */
+    List<Origin> open();
 
     /** Returns the advertised address of a linked peer. */
     Address addressOfPeer(Origin peer);

@@ -55,6 +55,11 @@ class HyParViewScript {
                 }
 
                 @Override
+                public List<Origin> open() {
+                    return List.copyOf(open);
+                }
+
+                @Override
                 public boolean isOpen(Origin member) {
                     return open.contains(member);
                 }

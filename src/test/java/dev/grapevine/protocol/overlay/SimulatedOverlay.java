@@ -70,6 +70,11 @@ public final class SimulatedOverlay {
         }
 
         @Override
+        public List<Origin> open() {
+            return links.keySet().stream().map(peer -> nodes.get(peer).origin).toList();
+        }
+
+        @Override
         public boolean isOpen(Origin member) {
             return links.containsKey(numberOf(member));
         }
