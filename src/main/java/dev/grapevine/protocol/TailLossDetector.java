@@ -139,7 +139,8 @@ final class TailLossDetector {
     void removed(Origin member, MemberStatus status, boolean isPartial, long now) {
         Loss loss = lost.get(member);
         boolean isJustLost = loss != null && now - loss.since < CRASH_DETECTION_NANOS; // as when a process is killed
-        boolean isPartitioned = isPartial && mayBePartitioned(now);
+        // A verdict from across a partition is not preceded by a suspicion.
+        boolean isPartitioned = isPartial && (mayBePartitioned(now) || !suspected.containsKey(member));
         boolean wasSuspected = suspected.remove(member) != null; // it may have left while it was partitioned
         if (status == MemberStatus.DEAD || !isPartial || wasSuspected) {
             // A link may close long after a partition began. A leave that did not arrive over the link reveals that.

@@ -28,6 +28,9 @@ final class MemberRecord {
     /** Not null while {@link MemberStatus#SUSPECT}. */
     @Nullable Suspicion suspicion;
 
+    /** Whether events report the member as suspected, which claims from across a partition do not cause. */
+    boolean isSuspicionReported;
+
     /** The accuser that declared it dead; not null while {@link MemberStatus#DEAD}. */
     @Nullable Origin declaredDeadBy;
 

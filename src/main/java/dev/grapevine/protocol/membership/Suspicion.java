@@ -19,6 +19,10 @@ final class Suspicion {
     static final int MAX_ACCUSERS = 16;
 
     private final Map<Origin, Evidence> accusers = new LinkedHashMap<>();
+
+    /** Whether this node has accused the member without a probe, and has yet to dial it. */
+    boolean awaitsDial;
+
     private long since;
     private long notBefore;
     private long refusedSince;
@@ -76,6 +80,7 @@ final class Suspicion {
 
     /** Downgrades refusals to silence, because the address has accepted a connection after all. */
     void forgetRefusals() {
+        awaitsDial = false;
         accusers.replaceAll((accuser, evidence) -> Evidence.SILENCE);
     }
 

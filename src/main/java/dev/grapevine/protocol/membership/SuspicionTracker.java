@@ -5,7 +5,10 @@ import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.MemberRumor;
 import dev.grapevine.protocol.frame.MemberRumor.Evidence;
+import dev.grapevine.protocol.step.DialFailure;
+import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
+import java.util.List;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
@@ -31,6 +34,9 @@ import java.util.random.RandomGenerator;
  */
 final class SuspicionTracker {
 
+    /** A node is cut off from most members if this many of its accusations are ignored, and one more for each link. */
+    private static final int MIN_IGNORED = 8;
+
     private final Origin self;
     private final MembershipSettings settings;
     private final Set<Refinement> refinements;
@@ -39,6 +45,7 @@ final class SuspicionTracker {
     private final Prober prober;
     private final ViewUpdater view;
     private final RandomGenerator random;
+    private boolean isCutOff;
 
     SuspicionTracker(
             Origin self,
@@ -68,8 +75,20 @@ final class SuspicionTracker {
         accuse(record, new MemberRumor.Suspect(target, record.incarnation, self, Evidence.SILENCE), step);
     }
 
+    void dialFailed(Address address, DialFailure cause, Step step) {
+        MemberRecord record = table.presentAt(address);
+        if (record != null && record.suspicion != null) {
+            record.suspicion.awaitsDial = false;
+        }
+        if (cause == DialFailure.CONNECTION_REFUSED || cause == DialFailure.CLOSED) {
+            refused(address, step);
+        } else if (cause == DialFailure.TIMEOUT || cause == DialFailure.UNREACHABLE) {
+            unreachable(address, step);
+        }
+    }
+
     /** Handles a refused connection, which suggests that no process listens at the address. */
-    void refused(Address address, Step step) {
+    private void refused(Address address, Step step) {
         MemberRecord record = table.presentAt(address);
         if (record == null || record.origin.equals(self) || sender.isLinked(record.origin)) {
             return;
@@ -90,7 +109,7 @@ final class SuspicionTracker {
      * Handles a dial that got no answer. When only neighbours are probed, this detects a member that has none because
      * it is unreachable: every node that tries to make it a neighbour probes it.
      */
-    void unreachable(Address address, Step step) {
+    private void unreachable(Address address, Step step) {
         MemberRecord record = prober.watchesNeighbours() ? table.presentAt(address) : null;
         if (record != null && !record.origin.equals(self) && !sender.isLinked(record.origin)) {
             prober.probeSoon(record.origin, step.now());
@@ -110,9 +129,13 @@ final class SuspicionTracker {
         if (!suspicion.accuse(claim.accuser(), claim.evidence(), own, step.now())) {
             return;
         }
+        boolean isCurrent = own || !mayBeOutdated(claim.accuser(), step.now());
+        if (isCurrent) {
+            view.reportSuspicion(record, step);
+        }
         if (own) {
             step.note(ProtocolEvent.SUSPICION_RAISED);
-        } else if (mayConfirm(suspicion)) {
+        } else if (isCurrent && mayConfirm(suspicion)) {
             prober.probeSoon(record.origin, step.now());
         }
         if (own && !table.isPresent(self)) {
@@ -197,6 +220,14 @@ final class SuspicionTracker {
                 && (record.status != MemberStatus.ALIVE || record.hasReturnedSince(now - 2 * minTimeout()));
     }
 
+    /**
+     * A member that returns from a partition accuses most of the cluster. In partial-view mode no links contradict it,
+     * so reporting its claims would cost the healthy side its quorum until all have refuted.
+     */
+    private boolean mayBeOutdated(Origin accuser, long now) {
+        return prober.watchesNeighbours() && isAcrossPartition(accuser, now);
+    }
+
     /** Gives the member the minimum suspicion timeout to refute, and gossips the verdict so that it learns of it. */
     private void doubt(MemberRecord record, MemberRumor.Dead claim, Step step) {
         if (!record.condemn(claim.incarnation(), claim.accuser()) && record.suspicion != null) {
@@ -207,6 +238,9 @@ final class SuspicionTracker {
         }
         if (record.suspicion != null) {
             record.suspicion.extend(step.now(), minTimeout());
+        }
+        if (!mayBeOutdated(claim.accuser(), step.now())) {
+            view.reportSuspicion(record, step);
         }
         if (record.markVerdictGossiped()) {
             sender.spread(claim);
@@ -239,9 +273,42 @@ final class SuspicionTracker {
     }
 
     void tick(Step step) {
+        boolean wasCutOff = isCutOff;
+        isCutOff = prober.watchesNeighbours()
+                && ignoredAccusations(step.now())
+                        >= MIN_IGNORED + sender.linked().size();
+        if (isCutOff && !wasCutOff) {
+            List.copyOf(table.present().keySet()).forEach(member -> presumeUnreachable(member, step));
+        }
         for (MemberRecord record : view.suspects()) {
             judge(record, step);
         }
+    }
+
+    /** Finding hundreds of unreachable members one by one would take minutes. Those that gossip still reaches refute. */
+    private void presumeUnreachable(Origin member, Step step) {
+        MemberRecord record = table.get(member);
+        if (record == null || member.equals(self) || sender.isLinked(member)) {
+            return;
+        }
+        if (record.suspicion == null) {
+            view.suspect(record, record.incarnation, step);
+        }
+        if (record.suspicion != null && !record.suspicion.isAccusedBy(self)) {
+            record.suspicion.awaitsDial = true;
+            unanswered(member, step);
+        }
+    }
+
+    /** Counts this node's accusations that at most one other has confirmed in time, as if few had received them. */
+    private long ignoredAccusations(long now) {
+        return view.suspects().stream()
+                .map(record -> record.suspicion)
+                .filter(suspicion -> suspicion != null
+                        && suspicion.accuserCount() <= 2
+                        && suspicion.isAccusedBy(self)
+                        && suspicion.hasLasted(minTimeout(), now))
+                .count();
     }
 
     void shift(long gap, long now) {
@@ -260,6 +327,12 @@ final class SuspicionTracker {
         MemberRumor.Dead verdict = record.verdict();
         if (verdict != null && !isDirectlyReachable(record) && suspicion.mayEnd(step.now())) {
             believe(record, verdict, step);
+            return;
+        }
+        if (suspicion.awaitsDial && record.member != null) { // it may have been cut off together with this node
+            if (suspicion.isProbeDue(step.now(), settings.probeTimeout().toNanos())) {
+                step.emit(new Effect.LinkWanted(record.member));
+            }
             return;
         }
         int heard = isIsolated() ? 2 : otherMembers() + 1; // an isolated node cannot receive confirmations

@@ -381,11 +381,7 @@ public final class SwimCore {
             return;
         }
         Step step = beginStep(now, out);
-        if (cause == DialFailure.CONNECTION_REFUSED || cause == DialFailure.CLOSED) {
-            suspicions.refused(address, step);
-        } else if (cause == DialFailure.TIMEOUT || cause == DialFailure.UNREACHABLE) {
-            suspicions.unreachable(address, step);
-        }
+        suspicions.dialFailed(address, cause, step);
         sender.flush(step);
     }
 

@@ -135,7 +135,8 @@ final class ViewUpdater {
     private void announce(MemberRecord record, Step step) {
         unannounced.remove(record.origin);
         if (record.member != null) {
-            step.emit(new Effect.MemberChanged(record.member, record.status));
+            boolean seemsAlive = record.isPresent() && !record.isSuspicionReported;
+            step.emit(new Effect.MemberChanged(record.member, seemsAlive ? MemberStatus.ALIVE : record.status));
         }
     }
 
@@ -143,7 +144,8 @@ final class ViewUpdater {
     void renew(MemberRecord record, MemberRumor.Alive claim, Step step) {
         removePredecessors(claim.member(), step);
         Member member = record.withHeldMetadata(claim.member());
-        boolean visible = record.status != MemberStatus.ALIVE || !member.equals(record.member);
+        boolean visible = record.isSuspicionReported || !member.equals(record.member);
+        record.isSuspicionReported = false;
         record.incarnation = claim.incarnation();
         record.metadata = claim.metadata();
         record.suspicion = null;
@@ -155,11 +157,14 @@ final class ViewUpdater {
     }
 
     void suspect(MemberRecord record, long incarnation, Step step) {
-        boolean visible = record.status == MemberStatus.ALIVE;
         record.incarnation = incarnation;
         record.suspicion = new Suspicion(step.now());
         table.update(record, MemberStatus.SUSPECT, record.member, step.now());
-        if (visible) {
+    }
+
+    void reportSuspicion(MemberRecord record, Step step) {
+        if (!record.isSuspicionReported) {
+            record.isSuspicionReported = true;
             announce(record, step);
         }
     }
@@ -211,6 +216,7 @@ final class ViewUpdater {
             prober.forget(record.origin); // absent members are not in the probe ring
         }
         record.suspicion = null;
+        record.isSuspicionReported = false;
         turnover++;
         table.update(record, status, record.member, step.now());
         sender.refresh(record.origin);

@@ -22,6 +22,8 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.LinkLoss;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Membership where most members have no link to each other. */
 class FewLinksSwimTest {
@@ -97,12 +99,52 @@ class FewLinksSwimTest {
         script.gossip(two, alive(four, 0), alive(five, 0));
         script.gossip(two, dead(four, 0, three));
         script.quiet();
-        assertThat(script.gossip(two, dead(five, 0, four))).contains(changed(five, MemberStatus.SUSPECT));
+        assertThat(script.gossip(two, dead(five, 0, four))).noneMatch(Effect.MemberChanged.class::isInstance);
+        assertThat(script.core.status(five.origin())).isEqualTo(MemberStatus.SUSPECT);
         List<Effect> effects = script.run(3_900, two, three);
         assertThat(frames(effects, three, Gossip.class))
                 .anyMatch(gossip -> gossip.rumors().contains(dead(five, 0, four)));
         assertThat(script.gossip(two, dead(five, 0, four))).doesNotContain(changed(five, MemberStatus.DEAD));
         assertThat(script.run(200, two, three)).contains(changed(five, MemberStatus.DEAD));
+    }
+
+    @Test
+    void anAccusationFromAcrossAPartitionIsReportedOnlyOnceAnotherMemberConfirmsIt() {
+        SwimScript script = watching(two, three);
+        script.gossip(two, alive(four, 0), alive(five, 0), dead(four, 0, three));
+        assertThat(script.run(5_000, two, three)).contains(changed(four, MemberStatus.DEAD));
+        script.gossip(two, alive(four, 1));
+
+        assertThat(script.gossip(
+                        two,
+                        suspect(five, 0, four, Evidence.SILENCE),
+                        alive(five, 1),
+                        suspect(five, 1, four, Evidence.SILENCE)))
+                .noneMatch(Effect.MemberChanged.class::isInstance);
+        assertThat(script.gossip(two, suspect(five, 1, three, Evidence.SILENCE)))
+                .contains(changed(five, MemberStatus.SUSPECT));
+        assertThat(script.gossip(two, alive(five, 2))).contains(changed(five, MemberStatus.ALIVE));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"8, ALIVE", "9, SUSPECT"})
+    void aNodeWithManyIgnoredAccusationsSuspectsAllUnlinkedMembersOnce(int unreachable, MemberStatus expected) {
+        SwimScript script = watching(two);
+        script.gossip(two, alive(three, 0));
+        for (int number = 10; number < 10 + unreachable; number++) {
+            script.gossip(two, alive(member(number), 0));
+            script.core.dialFailed(member(number).address(), DialFailure.TIMEOUT, script.now(), effect -> {});
+        }
+
+        script.run(4_000, two);
+        assertThat(script.core.status(three.origin())).isEqualTo(MemberStatus.ALIVE);
+        script.run(2_000, two);
+        assertThat(script.core.status(three.origin())).isEqualTo(expected);
+        assertThat(script.core.status(two.origin())).isEqualTo(MemberStatus.ALIVE);
+
+        script.gossip(two, alive(three, 1));
+        script.run(10_000, two);
+        assertThat(script.core.status(three.origin())).isEqualTo(MemberStatus.ALIVE);
     }
 
     @Test
