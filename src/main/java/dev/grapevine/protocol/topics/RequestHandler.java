@@ -101,9 +101,11 @@ final class RequestHandler {
             return;
         }
         long last = stream == null ? 0 : stream.last();
+        Neighbour neighbour = topology.treeNeighbour(from);
+        long start = stream == null || neighbour == null ? 1 : neighbour.start(stream);
         StreamState nothingYet = stream instanceof LocalStream own
                 ? own.state(reader.start(own))
-                : new StreamState(origin, topic, 1, last + 1, last);
+                : new StreamState(origin, topic, Math.min(start, last + 1), last + 1, last);
         out.add(new Effect.Send(from, KnownStream.repairLane(topic), new StreamDigest(List.of(nothingYet))));
     }
 

@@ -47,7 +47,7 @@ final class DigestHandler {
         if (treeSender != null) {
             learn(stream, state, treeSender, now, out);
         } else if (topology.isPartial()) { // the sender already counts this member as a neighbour, but not the reverse
-            onDigestFromNonNeighbour(stream, state, now, out);
+            onDigestFromNonNeighbour(stream, state, neighbours.isJoining(now), now, out);
         } else if (from.equals(state.origin())) {
             stream.learn(state, now, out);
         } else if (state.begin() == 1) {
@@ -57,10 +57,9 @@ final class DigestHandler {
         }
     }
 
-    /** Applies a stream's state from a peer that is not a neighbour. */
-    void onDigestFromNonNeighbour(InboundStream stream, StreamState state, long now, Effects out) {
-        boolean isFirst = neighbours.isJoining(now);
-        if (isFirst) {
+    /** Applies a stream's state from a peer that is not a neighbour; {@code isFirst} if it arrived while joining. */
+    void onDigestFromNonNeighbour(InboundStream stream, StreamState state, boolean isFirst, long now, Effects out) {
+        if (neighbours.isJoining(now)) {
             stream.progress().beginsBefore(state.start(), now);
         }
         stream.onAdvertised(isFirst ? state.start() : 1, state.last(), Limits.GRAFT_DELAY_NANOS, now, out);

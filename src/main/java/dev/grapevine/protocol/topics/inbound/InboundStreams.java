@@ -57,7 +57,13 @@ public final class InboundStreams {
     private final InboundTable table;
     private final TransferScheduler transfers;
     private final RetainedWindow forwarded;
+
+    /** Received while joining. They are kept, because their publisher may return from a partition. */
+    private final PendingStarts initialStarts;
+
+    /** Received later, and kept until the next tick. */
     private final PendingStarts pendingStarts;
+
     private final InterestTracker interest;
 
     public InboundStreams(
@@ -85,6 +91,7 @@ public final class InboundStreams {
         this.table = new InboundTable(settings, topology, pacer, budget, isPresent, subscriptions);
         this.transfers = new TransferScheduler(budget, new Owner());
         this.forwarded = new RetainedWindow(settings.retainedBytes());
+        this.initialStarts = new PendingStarts(settings.maxStreams());
         this.pendingStarts = new PendingStarts(settings.maxStreams());
         this.interest = new InterestTracker(topology, capabilities, table, repairQueue, subscriptions);
     }
@@ -130,7 +137,7 @@ public final class InboundStreams {
             stream.requests().reschedule(Long.MAX_VALUE, now);
         });
         if (partial) {
-            pendingStarts.publishers().stream()
+            initialStarts.publishers().stream()
                     .filter(isPresent)
                     .forEach(origin -> applyPendingStarts(origin, now, out));
         } else {
@@ -279,7 +286,7 @@ public final class InboundStreams {
                 boolean isOwn = state.origin().equals(self);
                 boolean mayDefer = topology.isPartial() || neighbours.isJoining(now); // it may not be a neighbour yet
                 if (!isOwn && mayDefer && Limits.isState(state) && Limits.isName(state.topic())) {
-                    pendingStarts.add(state);
+                    (neighbours.isJoining(now) ? initialStarts : pendingStarts).add(state);
                     if (isKnown(state.origin())) {
                         memberPresent(state.origin(), now, out);
                     }
@@ -363,10 +370,15 @@ public final class InboundStreams {
     }
 
     private void applyPendingStarts(Origin publisher, long now, Effects out) {
-        for (StreamState state : pendingStarts.take(publisher)) {
-            InboundStream stream = table.open(publisher, publisher, state.topic(), now, out);
+        apply(initialStarts.take(publisher), true, now, out);
+        apply(pendingStarts.take(publisher), false, now, out);
+    }
+
+    private void apply(List<StreamState> states, boolean isInitial, long now, Effects out) {
+        for (StreamState state : states) {
+            InboundStream stream = table.open(state.origin(), state.origin(), state.topic(), now, out);
             if (stream != null && !stream.isMuted()) {
-                digestHandler.onDigestFromNonNeighbour(stream, state, now, out);
+                digestHandler.onDigestFromNonNeighbour(stream, state, isInitial, now, out);
                 repairQueue.followInTree(stream, now, out);
             }
         }
@@ -444,9 +456,7 @@ public final class InboundStreams {
     /** Renews the request budget, expires retained messages, and advances transfers and repairs. */
     public void tick(long now, Effects out) {
         allowance.renew();
-        if (!neighbours.isJoining(now)) {
-            pendingStarts.clear();
-        }
+        pendingStarts.clear();
         forwarded.expire(now - settings.retainedAge().toNanos());
         transfers.tick(now, out);
         repairQueue.tick(now, out);

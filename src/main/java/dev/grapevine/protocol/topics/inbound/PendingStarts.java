@@ -53,7 +53,7 @@ final class PendingStarts {
         return new ArrayList<>(states.keySet());
     }
 
-    /** Discards all states, once this member has finished joining. */
+    /** Discards all states. */
     void clear() {
         states.clear();
         size = 0;
