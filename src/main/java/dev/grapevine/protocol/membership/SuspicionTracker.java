@@ -129,13 +129,14 @@ final class SuspicionTracker {
         if (!suspicion.accuse(claim.accuser(), claim.evidence(), own, step.now())) {
             return;
         }
-        boolean isCurrent = own || !mayBeOutdated(claim.accuser(), step.now());
+        // A member that returns accuses most of the cluster, which would lose its quorum until all have refuted.
+        boolean isCurrent = own || !isAcrossPartition(claim.accuser(), step.now());
         if (isCurrent) {
             view.reportSuspicion(record, step);
         }
         if (own) {
             step.note(ProtocolEvent.SUSPICION_RAISED);
-        } else if (isCurrent && mayConfirm(suspicion)) {
+        } else if ((isCurrent || !prober.watchesNeighbours()) && mayConfirm(suspicion)) {
             prober.probeSoon(record.origin, step.now());
         }
         if (own && !table.isPresent(self)) {
@@ -220,14 +221,6 @@ final class SuspicionTracker {
                 && (record.status != MemberStatus.ALIVE || record.hasReturnedSince(now - 2 * minTimeout()));
     }
 
-    /**
-     * A member that returns from a partition accuses most of the cluster. In partial-view mode no links contradict it,
-     * so reporting its claims would cost the healthy side its quorum until all have refuted.
-     */
-    private boolean mayBeOutdated(Origin accuser, long now) {
-        return prober.watchesNeighbours() && isAcrossPartition(accuser, now);
-    }
-
     /** Gives the member the minimum suspicion timeout to refute, and gossips the verdict so that it learns of it. */
     private void doubt(MemberRecord record, MemberRumor.Dead claim, Step step) {
         if (!record.condemn(claim.incarnation(), claim.accuser()) && record.suspicion != null) {
@@ -239,7 +232,7 @@ final class SuspicionTracker {
         if (record.suspicion != null) {
             record.suspicion.extend(step.now(), minTimeout());
         }
-        if (!mayBeOutdated(claim.accuser(), step.now())) {
+        if (!isAcrossPartition(claim.accuser(), step.now())) {
             view.reportSuspicion(record, step);
         }
         if (record.markVerdictGossiped()) {
