@@ -705,6 +705,11 @@ public final class NodeCore {
         monitor.seen(effect, latest);
         if (effect instanceof Effect.Noted noted) {
             tuner.noted(noted.event(), noted.count(), latest);
+            if (noted.event() == ProtocolEvent.PROBE_FAILED
+                    || noted.event() == ProtocolEvent.OWN_PAUSE_NOTICED
+                    || noted.event() == ProtocolEvent.REFUTED) {
+                topics.separated(latest);
+            }
             if (noted.event() == ProtocolEvent.REFUTED) {
                 tailLoss.refuted(latest.nanos());
             }

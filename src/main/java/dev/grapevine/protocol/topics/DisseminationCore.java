@@ -313,6 +313,11 @@ public final class DisseminationCore implements PublishCapacity {
         silent.isSilent = isSilent;
     }
 
+    /** Records a sign that this member was cut off from others or paused, and may have missed a join. */
+    public void separated(Time now) {
+        silent.separatedAt = now.nanos();
+    }
+
     /** Sets how credit gets its links in partial-view mode. */
     public void setDialer(RemoteSubscribers.Dialer dialer) {
         subscribers.setDialer(dialer);
@@ -422,6 +427,9 @@ public final class DisseminationCore implements PublishCapacity {
         if (before != null) {
             inbound.replaced(before, now.nanos());
         }
+        if (!topology.wasEverPartial()) { // otherwise a member without a reader may have been present for long
+            local.discover(peer, silent.wasSeparated(now.nanos()), now);
+        }
         local.linkUp(peer, startOrder.meet(peer, now.nanos()), neighbours.presentSince(peer), now.nanos(), out);
         inbound.linkUp(neighbour, now.nanos(), out);
         order.linkUp();
@@ -499,6 +507,7 @@ public final class DisseminationCore implements PublishCapacity {
      */
     public void memberPresent(Origin member, Time now, Effects out) {
         neighbours.present(member, now.nanos());
+        local.discover(member, silent.wasSeparated(now.nanos()), now);
         local.memberPresent(member, startOrder.meet(member, now.nanos()));
         inbound.memberPresent(member, now.nanos(), ordered(now, out));
         replays.memberPresent(member, now.nanos());

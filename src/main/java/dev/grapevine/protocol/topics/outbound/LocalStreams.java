@@ -20,6 +20,7 @@ import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.topics.stream.BroadcastTree;
 import dev.grapevine.protocol.topics.stream.DigestBatch;
 import dev.grapevine.protocol.topics.stream.KnownStream;
@@ -400,6 +401,16 @@ public final class LocalStreams {
     public void memberPresent(Origin member, boolean wasRunningFirst) {
         if (!topology.isPartial()) {
             readers.memberPresent(member, wasRunningFirst);
+        }
+    }
+
+    /** Lets a member that a partition or a pause may have hidden read what was published since both were running. */
+    public void discover(Origin member, boolean wasSeparated, Time now) {
+        if (!topology.isPartial() && !topology.neighbours().isJoining(now.nanos()) && !readers.knows(member)) {
+            Long startedAt = startOrder.meetLater(member, now);
+            if (startedAt != null && wasSeparated) { // otherwise only clock skew makes a joiner look old
+                readers.startAt(member, startedAt);
+            }
         }
     }
 

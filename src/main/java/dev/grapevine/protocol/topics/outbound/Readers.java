@@ -128,6 +128,18 @@ final class Readers {
         }
     }
 
+    boolean knows(Origin member) {
+        return linked.containsKey(member) || unlinked.containsKey(member) || removed.containsKey(member);
+    }
+
+    /** Starts an unknown member at the messages published since a time. If some are evicted, it starts with a gap. */
+    void startAt(Origin member, long since) {
+        remember(met(member, streams.starts(stream -> {
+            long first = stream.runs().firstSince(since);
+            return first == 0 ? stream.retained() - 1 : Math.min(first, stream.last() + 1);
+        })));
+    }
+
     void memberGone(Origin member) {
         RemoteReader last = linked.remove(member);
         RemoteReader reader = last == null ? unlinked.remove(member) : last;

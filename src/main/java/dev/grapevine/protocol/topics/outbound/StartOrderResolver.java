@@ -5,11 +5,13 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.PeerCapabilities;
+import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Neighbours;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which peers were running before this member, and so receive what it published before it had any link.
@@ -24,7 +26,7 @@ public final class StartOrderResolver {
     private final PeerCapabilities capabilities;
     private final LongSupplier uptimeNanos;
 
-    /** First peers that are younger by epoch, with the uptime at which each was met. */
+    /** First peers that are younger by epoch and later ones that are older, with the uptime at which each was met. */
     private final Map<Origin, Long> undecided = new HashMap<>();
 
     public StartOrderResolver(
@@ -45,6 +47,19 @@ public final class StartOrderResolver {
         }
         undecided.putIfAbsent(member, uptimeNanos.getAsLong());
         return false;
+    }
+
+    /**
+     * Registers a member that this one first meets after its own join, perhaps because a partition hid it.
+     *
+     * @return when it started according to its epoch, in local nanoseconds, or null if that was before this member
+     */
+    public @Nullable Long meetLater(Origin member, Time now) {
+        if (member.epoch() < self.epoch()) {
+            undecided.put(member, uptimeNanos.getAsLong());
+        }
+        long age = Math.max(0, now.wallMillis() - member.epoch());
+        return age <= uptimeMillis() ? now.nanos() - age * 1_000_000 : null;
     }
 
     /** Returns the uptime to send in a digest for this peer, or 0 for none. */
