@@ -5,9 +5,9 @@ import static dev.grapevine.protocol.topics.Fixture.BEN;
 import static dev.grapevine.protocol.topics.Fixture.NEWS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.step.Effect;
-import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
@@ -17,7 +17,7 @@ class RequestHandlerTest {
 
     @Test
     void aMemberThatIsBehindRepeatsTheStartOfANewNeighbour() {
-        Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, ANN);
+        Fixture node = Fixture.partial(DisseminationSettings.defaults(), ANN);
         node.receive(1, 5);
         node.after(Duration.ofSeconds(1));
         node.linkUp(BEN);
