@@ -14,18 +14,25 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A few members are cut off from a cluster in partial-view mode, where they had no link to most of it. */
 @NullMarked
-@Tag("full")
+@Tag("ci")
 class PartialViewPartitionTest {
 
     private static final String NAME = "PartialViewPartitionTest";
 
+    @Test
+    void aMemberThatIsCutOffLosesItsQuorumAndReturnsWithoutDisturbingTheOthers() {
+        cutOff(1, cluster(1).members(20), 30);
+    }
+
     @ParameterizedTest
     @CsvSource({"1, 30", "2, 60", "5, 60", "13, 60"})
+    @Tag("full")
     void aGroupThatIsCutOffLosesItsQuorumAndReturnsWithoutDisturbingTheOthers(int group, int removalSeconds) {
         Seeds.run(NAME, 3, seed -> cutOff(group, cluster(seed), removalSeconds));
     }
