@@ -676,6 +676,12 @@ public final class NodeCore {
                 overlay.reach(wanted.member(), now, out);
                 return;
             }
+            if (effect instanceof Effect.MemberMissed missed) {
+                if (!stores.isInInitialSync()) { // otherwise a slow clock would make recent history look missed
+                    topics.memberMissed(missed.member(), now, out);
+                }
+                return;
+            }
             if (effect instanceof Effect.LeaveConfirmed) {
                 departure.confirmed();
                 return;

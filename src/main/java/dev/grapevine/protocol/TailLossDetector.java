@@ -118,8 +118,11 @@ final class TailLossDetector {
         if (suspected.keySet().stream().anyMatch(member -> isSilent(member, now))) {
             silenceSeenAt = now;
         }
-        return (silenceSeenAt != null && now - silenceSeenAt < REFUTATION_WINDOW_NANOS)
-                || (hasRefuted && now - refutedAt < REFUTATION_WINDOW_NANOS);
+        return (silenceSeenAt != null && now - silenceSeenAt < REFUTATION_WINDOW_NANOS) || hasJustRefuted(now);
+    }
+
+    private boolean hasJustRefuted(long now) {
+        return hasRefuted && now - refutedAt < REFUTATION_WINDOW_NANOS;
     }
 
     /** Discards a removed member's state. Returns whether its final digest was expected but did not arrive. */
@@ -145,6 +148,9 @@ final class TailLossDetector {
         if (status == MemberStatus.DEAD || !isPartial || wasSuspected) {
             // A link may close long after a partition began. A leave that did not arrive over the link reveals that.
             boolean wasReachable = isJustLost && (status == MemberStatus.DEAD || finished.containsKey(member));
+            if (hasJustRefuted(now)) {
+                joins.heard(member, out); // its join may be held only because a partition has just healed
+            }
             report(member, isPartial ? isPartitioned : !wasReachable);
         }
         joins.silent(member);

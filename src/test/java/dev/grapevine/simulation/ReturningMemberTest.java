@@ -1,16 +1,19 @@
 package dev.grapevine.simulation;
 
+import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
@@ -79,8 +82,7 @@ class ReturningMemberTest {
         cluster.partition(Set.of(ABSENT), others());
         cluster.grow(JOINER + 1);
         cluster.partition(Set.of(ABSENT), Set.of(JOINER));
-        List<Delivery<String>> deliveries = new ArrayList<>();
-        cluster.node(JOINER).topic("t", Codecs.utf8()).deliveries().subscribe(deliveries::add);
+        List<Delivery<String>> deliveries = deliveries(cluster, JOINER);
         cluster.advance(ofSeconds(40));
         deliveries.clear();
 
@@ -91,13 +93,90 @@ class ReturningMemberTest {
         cluster.heal();
         cluster.advance(ofSeconds(30));
 
-        assertThat(deliveries).first().isInstanceOf(Gap.class);
+        assertThat(deliveries).first().isInstanceOfSatisfying(Gap.class, gap -> assertThat(gap.from())
+                .isOne());
         assertThat(deliveries).last().isInstanceOfSatisfying(Message.class, last -> assertThat(last.sequence())
                 .isEqualTo(messages));
     }
 
+    @ParameterizedTest
+    @CsvSource({"256, 1, false", "256, 1, true", "256, 4, false", "5, 1, false", "5, 1, true", "5, 4, false"})
+    void itGetsTheMessageOrAGapFromAPublisherThatStartedAndEndedMeanwhile(
+            int maxPeers, int absentMembers, boolean isKilled) {
+        Seeds.run(NAME, 20, seed -> {
+            Random random = new Random(seed * 7919);
+            SimulatedCluster cluster = settled(seed, maxPeers);
+            Set<Integer> absent = range(MEMBERS - absentMembers, MEMBERS);
+            List<List<Delivery<String>>> received = absent.stream()
+                    .sorted()
+                    .map(member -> deliveries(cluster, member))
+                    .toList();
+            cluster.partition(absent, range(0, MEMBERS - absentMembers));
+            cluster.advance(ofMillis(1L << random.nextInt(8, 17)));
+            cluster.grow(JOINER + 1);
+            cluster.partition(absent, Set.of(JOINER));
+            Origin publisher = cluster.origin(JOINER);
+            cluster.advance(ofSeconds(1));
+            publish(cluster, JOINER, "missed");
+            if (isKilled) {
+                cluster.crash(JOINER);
+            } else {
+                cluster.await(cluster.node(JOINER).stop(), ofSeconds(60));
+            }
+            cluster.advance(ofMillis(1L << random.nextInt(5, 16)));
+
+            cluster.heal();
+            cluster.advance(ofSeconds(60));
+
+            assertThat(received).allSatisfy(deliveries -> assertThat(deliveries)
+                    .extracting(ReturningMemberTest::publisherOf)
+                    .contains(publisher));
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"256, true", "256, false", "5, true", "5, false"})
+    void itGetsTheMessageOrAGapFromANewPublisherThatEndsDuringItsReturn(int maxPeers, boolean isKilled) {
+        Seeds.run(NAME, 20, seed -> {
+            SimulatedCluster cluster = settled(seed, maxPeers);
+            List<Delivery<String>> received = deliveries(cluster, ABSENT);
+            cluster.partition(Set.of(ABSENT), others());
+            cluster.grow(JOINER + 1);
+            cluster.partition(Set.of(ABSENT), Set.of(JOINER));
+            Origin publisher = cluster.origin(JOINER);
+            cluster.advance(ofSeconds(50));
+            publish(cluster, JOINER, "missed");
+
+            cluster.heal();
+            assertThat(cluster.runUntil(() -> cluster.node(ABSENT).members().size() > 1, ofSeconds(60)))
+                    .isTrue();
+            if (isKilled) {
+                cluster.crash(JOINER);
+            } else {
+                cluster.stop(JOINER);
+            }
+            cluster.advance(ofSeconds(30));
+
+            assertThat(received).extracting(ReturningMemberTest::publisherOf).contains(publisher);
+        });
+    }
+
+    private static Origin publisherOf(Delivery<String> delivery) {
+        return delivery instanceof Gap<String> gap ? gap.publisher() : ((Message<String>) delivery).publisher();
+    }
+
+    private static List<Delivery<String>> deliveries(SimulatedCluster cluster, int member) {
+        List<Delivery<String>> deliveries = new ArrayList<>();
+        cluster.node(member).topic("t", Codecs.utf8()).deliveries().subscribe(deliveries::add);
+        return deliveries;
+    }
+
+    private static Set<Integer> range(int from, int to) {
+        return Set.copyOf(IntStream.range(from, to).boxed().toList());
+    }
+
     private static Set<Integer> others() {
-        return Set.copyOf(IntStream.range(0, ABSENT).boxed().toList());
+        return range(0, ABSENT);
     }
 
     private static List<String> subscribe(SimulatedCluster cluster, int member) {

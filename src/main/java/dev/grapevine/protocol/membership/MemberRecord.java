@@ -37,6 +37,11 @@ final class MemberRecord {
     /** The time at which it became a tombstone. */
     long setAt;
 
+    /** Whether it was suspected or removed, and has yet to be told of the members that it may have missed. */
+    boolean wasAbsent;
+
+    long absentSince;
+
     /** Links in the table's list of tombstones. */
     @Nullable MemberRecord older;
 

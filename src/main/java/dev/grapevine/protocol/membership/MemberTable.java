@@ -227,6 +227,15 @@ final class MemberTable {
         return found;
     }
 
+    /** Returns the tombstones that were set at or after a time, newest first. */
+    List<MemberRecord> tombstonesSince(long time) {
+        List<MemberRecord> found = new ArrayList<>();
+        for (MemberRecord tomb = tombstones.latest(); tomb != null && tomb.setAt - time >= 0; tomb = tomb.older) {
+            found.add(tomb);
+        }
+        return found;
+    }
+
     /** Returns the index of the latest epoch of the origin's id, or of the preceding entry if the id is unknown. */
     private int lastOf(Origin origin) {
         int index = roster.find(origin);
@@ -262,6 +271,10 @@ final class MemberTable {
     }
 
     private void index(MemberRecord record, long now) {
+        if (record.status != MemberStatus.ALIVE && !record.wasAbsent) {
+            record.wasAbsent = true;
+            record.absentSince = now;
+        }
         Member member = record.member;
         if (!record.isPresent() || member == null) {
             tombstones.add(record, now);

@@ -1,9 +1,14 @@
 package dev.grapevine.protocol.membership;
 
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.MemberRumor;
+import dev.grapevine.protocol.frame.MembershipFrame;
+import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.RejectReason;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * member never makes is reported as rejected.
  */
 final class RumorHandler {
+
+    /** How long a member may be unreachable before it is suspected here. In a large cluster that takes a minute. */
+    private static final long UNNOTICED_NANOS = 300_000_000_000L;
 
     private final LocalMember self;
     private final MemberTable table;
@@ -93,6 +101,26 @@ final class RumorHandler {
             sender.spread(claim);
         }
         metadata.heard(member.origin(), from, step);
+        if (record != null) {
+            sendMissedMembers(record, step);
+        }
+    }
+
+    /** Tells a peer that has returned of the members that may have started and ended meanwhile, youngest first. */
+    private void sendMissedMembers(MemberRecord peer, Step step) {
+        if (!peer.wasAbsent || peer.status != MemberStatus.ALIVE || !sender.isLinked(peer.origin)) {
+            return;
+        }
+        peer.wasAbsent = false;
+        List<MemberRumor> ended = table.tombstonesSince(peer.absentSince - UNNOTICED_NANOS).stream()
+                .filter(tomb -> tomb.origin.epoch() > peer.origin.epoch())
+                .sorted(Comparator.comparingLong(tomb -> -tomb.origin.epoch()))
+                .limit(TableSync.MAX_TOMBSTONES)
+                .flatMap(tomb -> tomb.claims().stream())
+                .toList();
+        if (!ended.isEmpty()) {
+            sender.send(peer.origin, new MembershipFrame.Sync(ended), step);
+        }
     }
 
     /**
@@ -166,10 +194,21 @@ final class RumorHandler {
         }
     }
 
-    /** Records that an unknown origin has ended, unless its id has a present or later epoch, which stays unaffected. */
+    /**
+     * Records that an unknown origin has ended, which affects no other epoch of its id. If it started after this member,
+     * it may have published for it, and for others that were cut off with it.
+     */
     private void addTombstone(MemberRumor claim, Origin from, Step step) {
         Origin subject = claim.subject();
-        if (view.supersederOf(subject, null) == null && table.presentOf(subject) == null) {
+        MemberRecord present = table.presentOf(subject);
+        boolean isDisproved =
+                present != null && present.origin.epoch() < subject.epoch() && suspicions.isDirectlyReachable(present);
+        if (subject.epoch() > self.origin.epoch() && !isDisproved) {
+            if (view.addTombstone(claim, from, step)) {
+                step.emit(new Effect.MemberMissed(subject));
+                sender.spread(claim);
+            }
+        } else if (view.supersederOf(subject, null) == null && present == null) {
             view.addTombstone(claim, from, step);
         }
     }
@@ -214,6 +253,7 @@ final class RumorHandler {
         MemberRecord met = table.get(origin);
         if (met != null) {
             view.meet(met, peer, step);
+            sendMissedMembers(met, step);
         }
     }
 

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * exchange terminates.
  *
  * <p>Tombstones are not compared. They are sent in reply to a claim that a dead member is alive, and a new member
- * receives the latest ones.
+ * receives the latest ones, as does one that {@linkplain RumorHandler returns}.
  */
 final class TableSync {
 

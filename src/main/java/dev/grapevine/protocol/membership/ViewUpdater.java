@@ -192,15 +192,17 @@ final class ViewUpdater {
         remove(record, MemberStatus.LEFT, step);
     }
 
-    /** Adds a tombstone for an origin that was never in the view. */
-    void addTombstone(MemberRumor claim, Origin from, Step step) {
+    /** Adds a tombstone for an origin that was never in the view, or returns false if the table is full. */
+    boolean addTombstone(MemberRumor claim, Origin from, Step step) {
         Origin origin = claim.subject();
         MemberRecord tomb = new MemberRecord(origin, null, RumorPrecedence.status(claim), claim.incarnation());
         tomb.declaredDeadBy = claim instanceof MemberRumor.Dead dead ? dead.accuser() : null;
         if (!table.add(tomb, step.now())) {
             step.reject(
                     RejectReason.TOO_MANY_MEMBERS, from, "member table is full; cannot add a tombstone for " + origin);
+            return false;
         }
+        return true;
     }
 
     List<MemberRecord> suspects() {

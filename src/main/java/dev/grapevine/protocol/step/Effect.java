@@ -350,6 +350,9 @@ public sealed interface Effect {
     /** A core needs a temporary link to a member, for an indirect probe, for calls or for a repair. */
     record LinkWanted(Member member) implements Internal {}
 
+    /** A member started after this one and is gone, without ever having been in the view. */
+    record MemberMissed(Origin member) implements Internal {}
+
     /**
      * A linked peer became a neighbour: any linked peer in a full mesh, otherwise a member of the active view. Repeated
      * when its link is replaced.

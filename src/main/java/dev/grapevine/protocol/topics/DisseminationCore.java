@@ -594,6 +594,12 @@ public final class DisseminationCore implements PublishCapacity {
         replays.unheard(new Effect.TailLoss(member, order.unheard(member, inbound.next(member)), wasAway), out);
     }
 
+    /** Reports possible loss on all topics for a member that was never in the view. Neighbours may still repair it. */
+    public void memberMissed(Origin member, Time now, Effects out) {
+        inbound.memberGone(member, now.nanos(), ordered(now, out));
+        unheard(member, true, out);
+    }
+
     /** Returns whether pushed messages are within the position that their stream is known to have. */
     public boolean isRetransmission(Pushed run) {
         InboundStream stream = inbound.table().find(run.origin(), run.topic());

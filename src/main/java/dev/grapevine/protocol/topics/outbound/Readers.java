@@ -132,11 +132,11 @@ final class Readers {
         return linked.containsKey(member) || unlinked.containsKey(member) || removed.containsKey(member);
     }
 
-    /** Starts an unknown member at the messages published since a time. If some are evicted, it starts with a gap. */
+    /** Starts an unknown member at the messages published since a time. If some are evicted, a gap covers all evicted. */
     void startAt(Origin member, long since) {
         remember(met(member, streams.starts(stream -> {
             long first = stream.runs().firstSince(since);
-            return first == 0 ? stream.retained() - 1 : Math.min(first, stream.last() + 1);
+            return first == 0 ? stream.begin() : Math.min(first, stream.last() + 1);
         })));
     }
 
