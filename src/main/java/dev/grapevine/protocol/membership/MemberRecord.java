@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 /** The stored state of one origin: a present member or a tombstone. */
 final class MemberRecord {
 
+    static final long NOT_ABSENT = Long.MIN_VALUE;
+
     private static final long NEVER = -1;
 
     final Origin origin;
@@ -37,10 +39,8 @@ final class MemberRecord {
     /** The time at which it became a tombstone. */
     long setAt;
 
-    /** Whether it was suspected or removed, and has yet to be told of the members that it may have missed. */
-    boolean wasAbsent;
-
-    long absentSince;
+    /** When it was first suspected or removed, until it has been told of the members that it may have missed. */
+    long absentSince = NOT_ABSENT;
 
     /** Links in the table's list of tombstones. */
     @Nullable MemberRecord older;

@@ -108,11 +108,12 @@ final class RumorHandler {
 
     /** Tells a peer that has returned of the members that may have started and ended meanwhile, youngest first. */
     private void sendMissedMembers(MemberRecord peer, Step step) {
-        if (!peer.wasAbsent || peer.status != MemberStatus.ALIVE || !sender.isLinked(peer.origin)) {
+        long since = peer.absentSince;
+        if (since == MemberRecord.NOT_ABSENT || peer.status != MemberStatus.ALIVE || !sender.isLinked(peer.origin)) {
             return;
         }
-        peer.wasAbsent = false;
-        List<MemberRumor> ended = table.tombstonesSince(peer.absentSince - UNNOTICED_NANOS).stream()
+        peer.absentSince = MemberRecord.NOT_ABSENT;
+        List<MemberRumor> ended = table.tombstonesSince(since - UNNOTICED_NANOS).stream()
                 .filter(tomb -> tomb.origin.epoch() > peer.origin.epoch())
                 .sorted(Comparator.comparingLong(tomb -> -tomb.origin.epoch()))
                 .limit(TableSync.MAX_TOMBSTONES)
