@@ -36,7 +36,7 @@ final class MemberRecord {
     /** The accuser that declared it dead; not null while {@link MemberStatus#DEAD}. */
     @Nullable Origin declaredDeadBy;
 
-    /** The time at which it became a tombstone. */
+    /** The time at which it last became a tombstone or returned from being one. */
     long setAt;
 
     /** When it was first suspected or removed, until it has been told of the members that it may have missed. */
@@ -66,7 +66,6 @@ final class MemberRecord {
     boolean leftItself;
 
     private boolean returned;
-    private long returnedAt;
     private long condemned = NEVER;
     private @Nullable Origin condemnedBy;
     private boolean verdictGossiped;
@@ -143,11 +142,11 @@ final class MemberRecord {
     /** Records that it is present again after being declared dead. */
     void returned(long now) {
         returned = true;
-        returnedAt = now;
+        setAt = now;
     }
 
     boolean hasReturnedSince(long time) {
-        return returned && returnedAt - time >= 0;
+        return returned && isPresent() && setAt - time >= 0;
     }
 
     /** Records a remote verdict that has not been accepted yet, and returns whether it is new. */

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * an eighth of the capacity, so forged deaths cannot evict real tombstones.
  *
  * <p>Sized for 10,000 members: a plain live member costs 20 bytes in addition to its {@link Member}, and a tombstone or
- * a member that has been suspected costs 140 (see {@link Roster}). {@link #settle} folds a record back into its member
+ * a member that has been suspected costs 130 (see {@link Roster}). {@link #settle} folds a record back into its member
  * once it holds no further state.
  */
 final class MemberTable {
