@@ -105,9 +105,12 @@ public final class TableFootprint {
 
     /** Collectors leave some garbage where it lies, but not four times in a row. */
     private static long used() {
+        Runtime runtime = Runtime.getRuntime();
+        long least = Long.MAX_VALUE; // another thread may take an allocation buffer before a reading
         for (int i = 0; i < COLLECTIONS; i++) {
             System.gc();
+            least = Math.min(least, runtime.totalMemory() - runtime.freeMemory());
         }
-        return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+        return least;
     }
 }
