@@ -14,6 +14,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
 
 /**
  * A cluster of real nodes that run on one thread in virtual time, over a simulated network with fault injection.
@@ -52,7 +53,7 @@ public final class SimulatedCluster {
         context.network().conditions().latency(config.latency, config.jitter);
         this.faults = new Faults(context.network(), context.log(), new Nodes());
         addNodes(config.members);
-        seeds = addresses(nodes.subList(0, Math.min(SEEDS, size())));
+        seeds = addresses(nodes.subList(0, Math.min(config.seedMembers > 0 ? config.seedMembers : SEEDS, size())));
         nodes.forEach(this::begin);
     }
 
@@ -69,7 +70,7 @@ public final class SimulatedCluster {
      * Adds members until there are this many, running or not. They start as virtual time advances.
      *
      * <p>Existing partitions do not include them. From then on, all members are seeds, up to the newest {@value GrapevineBuilder#MAX_SEEDS}, so
-     * that a member can join after the initial ones are gone.
+     * that a member can join after the initial ones are gone. {@linkplain SimulatedClusterBuilder#seedMembers Fixed seeds} stay.
      *
      * @param members the new {@linkplain #size() size}
      * @throws IllegalArgumentException if that is less than the current size, or more than {@value
@@ -83,7 +84,9 @@ public final class SimulatedCluster {
         context.log().note(context.scheduler().nanos(), "grow to " + members + " members");
         int first = size();
         addNodes(members);
-        seeds = addresses(nodes.subList(Math.max(0, members - GrapevineBuilder.MAX_SEEDS), members));
+        if (config.seedMembers == 0) {
+            seeds = addresses(nodes.subList(Math.max(0, members - GrapevineBuilder.MAX_SEEDS), members));
+        }
         nodes.subList(first, members).forEach(this::begin);
     }
 
@@ -196,6 +199,16 @@ public final class SimulatedCluster {
      */
     public SimulationScheduler scheduler() {
         return context.scheduler();
+    }
+
+    /**
+     * Returns a scheduler of a member's current process, for handlers. Its tasks pause and die with that process.
+     *
+     * @param index the zero-based index
+     * @return the scheduler
+     */
+    public Scheduler scheduler(int index) {
+        return nodes.get(index).host().process().parallel();
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.grapevine.simulation;
 
+import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.runtime.SystemEnvironment;
@@ -19,6 +20,7 @@ public final class SimulatedClusterBuilder {
 
     int members = 3;
     int expectedMembers;
+    int seedMembers;
     List<String> zones = List.of();
     long seed = 1;
     Duration latency = Duration.ofNanos(500_000);
@@ -86,6 +88,21 @@ public final class SimulatedClusterBuilder {
             throw new IllegalArgumentException("expectedMembers must be at least 1, but was " + count);
         }
         expectedMembers = count;
+        return this;
+    }
+
+    /**
+     * Gives every member the same fixed list of {@linkplain GrapevineBuilder#seeds seeds}: the first members.
+     *
+     * @param count 1 to {@value GrapevineBuilder#MAX_SEEDS}; by default three, and all once the cluster has grown
+     * @return this
+     */
+    public SimulatedClusterBuilder seedMembers(int count) {
+        if (count < 1 || count > GrapevineBuilder.MAX_SEEDS) {
+            throw new IllegalArgumentException(
+                    "seedMembers must be between 1 and " + GrapevineBuilder.MAX_SEEDS + ", but was " + count);
+        }
+        seedMembers = count;
         return this;
     }
 
