@@ -48,8 +48,7 @@ public interface Topic<T> {
      *
      * <p>The {@code Mono} emits no value, so continue with {@code then}: a {@code map} or {@code flatMap} never runs.
      *
-     * <p>Values are published in call order, except that a value of at most 48 KiB may overtake larger ones that are
-     * waiting for capacity.
+     * <p>One thread's values of a priority are published in call order, whatever their size.
      *
      * @param value the value
      * @return a {@code Mono} that publishes on subscription. It fails with {@link IllegalArgumentException} if the
@@ -110,7 +109,8 @@ public interface Topic<T> {
      * Publishes all values of a source in order, with backpressure.
      *
      * <p>Values are requested only as capacity becomes available, so a fast source is slowed to the rate that the
-     * cluster sustains. The prefetch is limited to about 1 MiB and 8,192 values.
+     * cluster sustains. The prefetch is limited to about 1 MiB and 8,192 values. The values follow those of earlier
+     * {@code publish} calls, but a call that is made before this one completes may overtake them.
      *
      * @param values the source
      * @return a {@code Mono} that, on subscription, subscribes to the source on a delivery thread. It completes when

@@ -24,10 +24,11 @@ import reactor.core.scheduler.Scheduler;
 /**
  * Passes waiting messages to the core as the outboxes have capacity: critical ones first, then in arrival order.
  * Critical messages have their own outboxes and wait for no others. Large messages also wait until the peers have
- * fetched enough of the earlier ones, without delaying small ones.
+ * fetched enough of the earlier ones.
  *
  * <p>A flow that runs out of credit is <em>throttled</em>: it moves to a queue of its own, which takes turns only while
- * it has credit, so it delays no other topic. So does a burst that waits for its only receiver.
+ * it has credit, so it delays no other topic. So does a burst that waits for its only receiver, and a flow whose next
+ * message is large and must wait.
  *
  * <p>Nothing is admitted from within a step of the core. Such messages would be queued until the step ends, invisible
  * to the outboxes, and there would seem to be capacity for all of them.
@@ -143,11 +144,10 @@ public final class AdmissionController {
         this.room = room;
         this.eventLoop = eventLoop;
         this.writes = new WriteBackpressure(() -> room.isThere(Priority.NORMAL, false), eventLoop);
-        for (boolean isBulk : List.of(true, false)) {
-            for (Priority priority : List.of(Priority.CRITICAL, Priority.NORMAL)) {
-                shared.add(new WaitQueue(isBulk, priority, false, null));
-                shared.add(new WaitQueue(isBulk, priority, true, null));
-            }
+        for (Priority priority : List.of(Priority.CRITICAL, Priority.NORMAL)) {
+            shared.add(new WaitQueue(true, priority, false, null));
+            shared.add(new WaitQueue(true, priority, true, null));
+            shared.add(new WaitQueue(false, priority, false, null));
         }
         active.addAll(shared);
     }
@@ -172,7 +172,7 @@ public final class AdmissionController {
         return closed;
     }
 
-    /** Returns whether calls of this flow wait for credit. Thread-safe. */
+    /** Returns whether calls of this flow wait in a queue of their own. Thread-safe. */
     boolean isThrottled(PublishFlow flow) {
         return !throttled.isEmpty() && throttled.containsKey(flow);
     }
@@ -227,7 +227,7 @@ public final class AdmissionController {
     void add(Waiter waiter) {
         waiter.ticket = ++tickets;
         waiter.queuedAt = eventLoop.now(TimeUnit.NANOSECONDS);
-        boolean isLarge = waiter.isLarge();
+        boolean isLarge = waiter instanceof Source && waiter.isLarge(); // single calls share a queue, to stay in order
         for (WaitQueue queue : shared) {
             if (queue.isBulk == (waiter instanceof Source)
                     && queue.priority == waiter.priority
@@ -249,8 +249,8 @@ public final class AdmissionController {
     /** Returns the nanoseconds for which the oldest single call has waited for the links. */
     public long longestWait() {
         long now = eventLoop.now(TimeUnit.NANOSECONDS);
-        return shared.stream()
-                .filter(queue -> !queue.isBulk && !queue.isEmpty())
+        return active.stream()
+                .filter(queue -> !queue.isBulk && !queue.wasParked && !queue.isEmpty())
                 .mapToLong(queue -> now - queue.first().queuedAt)
                 .max()
                 .orElse(0);
@@ -263,6 +263,7 @@ public final class AdmissionController {
         if (own != null) {
             own.waiters.remove(waiter);
             dropIfEmpty(own);
+            resume(); // smaller messages may have waited behind it
         }
     }
 
@@ -347,12 +348,24 @@ public final class AdmissionController {
         for (WaitQueue queue : queues) {
             if (!queue.isEmpty()
                     && (first == null || queue.isBefore(first))
-                    && room.isThere(queue.priority, queue.first().isLarge())
-                    && (queue.owner == null || !room.awaitsOnlyReceiver(queue.owner))) {
+                    && room.isThere(queue.priority, queue.owner == null && queue.isLarge)
+                    && (queue.owner == null || !isHeld(queue.first(), queue.owner))) {
                 first = queue;
             }
         }
         return first;
+    }
+
+    /** Returns whether a waiter must wait for something other than credit that must not delay other flows. */
+    private boolean isHeld(Waiter waiter, PublishFlow flow) {
+        if ((waiter.isLarge() && !room.isThere(waiter.priority, true)) || room.awaitsOnlyReceiver(flow)) {
+            return true;
+        } else if (!flow.bulk() || throttled.isEmpty()) {
+            return false;
+        }
+        // A source must not overtake the earlier single calls of its stream.
+        WaitQueue calls = throttled.get(new PublishFlow(flow.stream(), false, waiter.flow().feedback()));
+        return calls != null && !calls.isEmpty() && calls.first().ticket < waiter.ticket;
     }
 
     private void serve(WaitQueue queue) {
@@ -361,7 +374,7 @@ public final class AdmissionController {
         }
         PublishFlow flow = queue.first().flow();
         long credit = room.credit(flow);
-        if (queue.owner == null && (credit <= 0 || isThrottled(flow) || room.awaitsOnlyReceiver(flow))) {
+        if (queue.owner == null && (credit <= 0 || isThrottled(flow) || isHeld(queue.first(), flow))) {
             throttle(queue, flow);
         } else if (credit <= 0) {
             parkAllWithoutCredit();
@@ -387,6 +400,7 @@ public final class AdmissionController {
     }
 
     private void park(WaitQueue queue) {
+        queue.wasParked = true;
         Waiter first = queue.first();
         PublishFlow flow = first.flow();
         String pattern = room.exhaustedPattern(flow);
@@ -482,19 +496,20 @@ public final class AdmissionController {
         }
     }
 
-    /** Gives a flow its own queue, and moves all throttled calls at the front of a shared queue to theirs. */
+    /** Gives a flow its own queue, and moves all throttled or held calls at the front of a shared queue to theirs. */
     private void throttle(WaitQueue queue, PublishFlow flow) {
-        if (!isThrottled(flow)) {
-            WaitQueue own = new WaitQueue(queue.isBulk, queue.priority, queue.isLarge, flow);
-            throttled.put(flow, own);
-            active.add(own);
-        }
-        // Large calls move one per turn, or they would overtake earlier small ones.
+        // Large sources move one per turn, or they would overtake earlier small ones.
         do {
             Waiter first = queue.first();
-            WaitQueue own = throttled.get(first.flow());
+            PublishFlow next = first.flow();
+            WaitQueue own = throttled.get(next);
             if (own == null) {
-                return;
+                if (!next.equals(flow) && !isHeld(first, next)) {
+                    return;
+                }
+                own = new WaitQueue(queue.isBulk, queue.priority, queue.isLarge, next);
+                throttled.put(next, own);
+                active.add(own);
             }
             queue.waiters.remove(first);
             own.waiters.add(first);
@@ -553,6 +568,9 @@ public final class AdmissionController {
 
         /** The throttled flow that owns this queue, or null if it is shared. */
         final @Nullable PublishFlow owner;
+
+        /** Whether it has waited for credit, so that its waiting time says nothing about the links. */
+        boolean wasParked;
 
         WaitQueue(boolean isBulk, Priority priority, boolean isLarge, @Nullable PublishFlow owner) {
             this.isBulk = isBulk;

@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Mono;
@@ -43,6 +44,10 @@ final class PublishQueue {
     private final InFlightCalls accepted = new InFlightCalls("messages", MAX_ACCEPTED, Waiter.BATCH_BYTES);
     private final AtomicInteger criticalBlockers = new AtomicInteger();
     private final AtomicInteger normalBlockers = new AtomicInteger();
+
+    /** Counts large calls by the hash of their stream. A collision only sends a message through admission control. */
+    private final AtomicInteger[] largeBlockers = Stream.generate(AtomicInteger::new).limit(64).toArray(AtomicInteger[]::new);
+
     private final Queue<PublishCall> queue = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean drainScheduled = new AtomicBoolean();
 
@@ -58,6 +63,7 @@ final class PublishQueue {
         if (stopping.get()
                 || Waiter.isLarge(payload)
                 || blockers(priority).get() > 0
+                || largeBlockers(flow).get() > 0
                 || !admission.isClear(flow.stream(), priority)
                 || admission.isThrottled(flow)
                 || accepted.tryAcquire(HeaderedBytes.size(payload)) != null) {
@@ -72,14 +78,12 @@ final class PublishQueue {
 
     /**
      * Publishes a message once there is capacity, and completes on an answer thread. Meanwhile the fast path is closed
-     * for its priority, or the same thread's next message could overtake it. Small messages may overtake large ones.
+     * for its priority, or the same thread's next message could overtake it. A large one closes it only for its stream.
      */
     Mono<Void> submit(PublishFlow flow, Priority priority, Bytes payload) {
         return Mono.create(caller -> {
             PublishCall call = new PublishCall(flow, priority, payload, caller);
-            if (!call.isLarge()) {
-                call.blockFastPath(blockers(priority));
-            }
+            call.blockFastPath(call.isLarge() ? largeBlockers(flow) : blockers(priority));
             caller.onCancel(() -> cancel(call));
             enqueue(call);
         });
@@ -87,6 +91,10 @@ final class PublishQueue {
 
     private AtomicInteger blockers(Priority priority) {
         return priority == Priority.CRITICAL ? criticalBlockers : normalBlockers;
+    }
+
+    private AtomicInteger largeBlockers(PublishFlow flow) {
+        return largeBlockers[Math.floorMod(flow.stream().hashCode(), largeBlockers.length)];
     }
 
     private void cancel(PublishCall call) {

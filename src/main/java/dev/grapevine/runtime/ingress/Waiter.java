@@ -41,11 +41,11 @@ abstract class Waiter {
         return payload != null && payload.length() > DisseminationFrame.MAX_CHUNK_BYTES;
     }
 
-    /** Returns whether the next message is large. Large and small messages wait separately and never share a batch. */
+    /** Returns whether the next message is large. Large and small messages never share a batch. */
     abstract boolean isLarge();
 
     abstract PublishFlow flow();
 
-    /** Releases what the call shares with other topics, because it now waits for credit, which can take long. */
+    /** Releases what the call shares with other topics, because it now waits in its flow's queue, which can take long. */
     abstract void onThrottled();
 }

@@ -41,6 +41,7 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 class IngressTest {
 
     private static final Bytes PAYLOAD = Bytes.utf8("x");
+    private static final Bytes LARGE = Bytes.utf8("L" + " ".repeat(48 << 10));
 
     private final CommandQueue commands = new CommandQueue();
     private final List<Input> accepted = new ArrayList<>();
@@ -525,15 +526,20 @@ class IngressTest {
         private final Ingress submissions =
                 new Ingress(1000, 1 << 20, core, NodeSettings.DEFAULT, on(Schedulers.immediate()));
 
+        private final AdmissionController controller;
+        private boolean roomForLarge = true;
+
         ByHand() {
             pipeline = core.flux().subscribe(taken::add);
-            submissions.open(new AdmissionController((priority, isLarge) -> room, Schedulers.fromExecutor(task -> {
+            Scheduler eventLoop = Schedulers.fromExecutor(task -> {
                 if (gone.get()) {
                     throw new RejectedExecutionException("gone");
                 }
                 tasks.add(task);
                 afterTask.get().run();
-            })));
+            });
+            controller = new AdmissionController((priority, isLarge) -> room && (roomForLarge || !isLarge), eventLoop);
+            submissions.open(controller);
             publish(PAYLOAD).subscribe();
             publish(Priority.CRITICAL, PAYLOAD).subscribe();
             run();
@@ -604,9 +610,39 @@ class IngressTest {
     }
 
     @Test
-    void aLargeMessageThatWaitsHoldsUpNoSmallOneAndANormalOneNoCriticalOne() {
+    void laterCallsOfItsTopicWaitUntilALargeMessageIsPublishedOrCancelled() {
+        for (boolean isCancelled : List.of(false, true)) {
+            ByHand node = new ByHand();
+            node.roomForLarge = false;
+            node.publish(Bytes.utf8("a")).subscribe();
+            Disposable large = node.publish(LARGE).subscribe();
+            node.publish(Bytes.utf8("b")).subscribe();
+            node.submissions.publish("another", Priority.NORMAL, PAYLOAD, false).subscribe();
+            node.run();
+            node.publish(Bytes.utf8("c")).subscribe();
+            node.submissions.publishAll("t", Priority.NORMAL, Flux.just(Bytes.utf8("d")), () -> false).subscribe();
+            node.run();
+            assertThat(node.published()).containsExactly("a", "x");
+            assertThat(node.submissions.publish("another", Priority.NORMAL, PAYLOAD, false).toFuture()).isDone();
+            node.run();
+
+            if (isCancelled) {
+                large.dispose();
+            } else {
+                node.roomForLarge = true;
+                node.controller.resume();
+            }
+            node.run();
+
+            assertThat(String.join("", node.published()).replace(" ", "")).isEqualTo(isCancelled ? "axxbcd" : "axxLbcd");
+            assertThat(node.isOverAtOnce(PAYLOAD)).isTrue();
+        }
+    }
+
+    @Test
+    void aLargeMessageThatWaitsHoldsUpNoOtherTopicAndANormalOneNoCriticalOne() {
         ByHand node = new ByHand();
-        assertThat(node.isOverAtOnce(Bytes.wrap(new byte[64 << 10]))).isFalse();
+        node.submissions.publish("large", Priority.NORMAL, LARGE, false).subscribe();
         assertThat(node.isOverAtOnce(PAYLOAD)).isTrue();
         node.submissions.publish("another", Priority.NORMAL, PAYLOAD, false).subscribe();
         assertThat(node.isOverAtOnce(PAYLOAD)).isFalse();
@@ -637,7 +673,8 @@ class IngressTest {
     @Test
     void largeMessagesAndMoreThanARunOnItsWayWaitForTheNode() {
         ByHand node = new ByHand();
-        assertThat(node.isOverAtOnce(Bytes.wrap(new byte[(48 << 10) + 1]))).isFalse();
+        assertThat(node.isOverAtOnce(LARGE)).isFalse();
+        node.run();
         assertThat(node.isOverAtOnce(Bytes.wrap(new byte[48 << 10]))).isTrue();
         assertThat(node.isOverAtOnce(Bytes.wrap(new byte[12 << 10]))).isTrue();
         assertThat(node.isOverAtOnce(PAYLOAD)).as("60 KiB are on their way").isFalse();
