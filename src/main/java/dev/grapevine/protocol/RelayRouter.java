@@ -337,10 +337,11 @@ final class RelayRouter {
         } else if (member != null && !sender.equals(self) && !isDirect(sender)) {
             Route route = routes.computeIfAbsent(sender, unlinked -> new Route(now.nanos()));
             route.heardAt = now.nanos();
-            if (route.opened == null) {
+            // Messages that are relayed for a zone advertise no version, so the route waits for a heartbeat.
+            if (route.opened == null && (relayed.version() > 1 || isHeartbeat(relayed))) {
                 open(member, route, from, relayed.version(), now, out);
             }
-            if (route.carriesAll && !isHeartbeat(relayed)) {
+            if (reaches(sender) && !isHeartbeat(relayed)) {
                 listener.received(sender, relayed.frame());
             } else if (relayed.frame() instanceof DisseminationFrame) {
                 deliver(relayed, now, out);

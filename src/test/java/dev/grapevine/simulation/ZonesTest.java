@@ -3,15 +3,18 @@ package dev.grapevine.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.replicated.Replicas;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Mono;
 
 /** With zones a payload crosses to each other zone once, and is relayed there. */
 @Tag("ci")
@@ -59,6 +62,27 @@ class ZonesTest {
             cluster.advance(Duration.ofSeconds(10));
             assertAllGiven(List.of(given.get(0), given.get(2), given.get(3), given.get(5), given.get(7)), MESSAGES);
         });
+    }
+
+    @Test
+    void requestsAndLocksUseARelayWhenALinkBetweenZonesFailsAmidMessages() {
+        SimulatedCluster cluster = start(1, "a", "b");
+        List<List<Delivery<String>>> given = listen(cluster);
+        cluster.node(3).service("quote", Codecs.utf8(), Codecs.utf8()).serve(call -> Mono.just("ok")).subscribe();
+        for (int i = 0; i < 80; i++) {
+            publish(cluster, i);
+            if (i == 20) {
+                cluster.faults().reject(Set.of(0), Set.of(3));
+            }
+            cluster.advance(Duration.ofMillis(50));
+        }
+
+        Duration prompt = Duration.ofSeconds(3);
+        Mono<String> request = cluster.node(0).service("quote", Codecs.utf8(), Codecs.utf8()).request("price");
+        assertThat(cluster.await(request, prompt)).isEqualTo("ok");
+        Mono<Boolean> lock = cluster.node(3).leases(Replicas.all()).tryRun("lock", lease -> Mono.empty());
+        assertThat(cluster.await(lock, prompt)).isTrue();
+        assertAllGiven(given, 80);
     }
 
     private static SimulatedCluster start(long seed, String... zones) {
