@@ -29,8 +29,8 @@ public final class SimulatedClusterBuilder {
     NodeSettings settings = NodeSettings.defaults();
     LinkLimits links = LinkLimits.defaults();
     IntFunction<GrapevineObserver> observers = node -> GrapevineObserver.NONE;
-    long backlogBytes = Math.min(64 << 20, SystemEnvironment.defaultBacklogBytes());
-    long stateBudget = SystemEnvironment.defaultStateBudget();
+    long backlogBytes = 64 << 20;
+    long stateBudget = 48L << 30;
 
     @Nullable SyncPolicy sync;
 
@@ -178,7 +178,7 @@ public final class SimulatedClusterBuilder {
     /**
      * Sets each member's {@linkplain dev.grapevine.GrapevineBuilder#backlogBytes backlog budget}.
      *
-     * @param bytes default 64 MiB, so that a seed replays on other machines, or an eighth of the heap if that is less
+     * @param bytes default 64 MiB, whatever the heap, so that a seed replays on other machines
      * @return this
      */
     public SimulatedClusterBuilder backlogBytes(long bytes) {
@@ -189,7 +189,7 @@ public final class SimulatedClusterBuilder {
     /**
      * Sets each member's {@linkplain dev.grapevine.GrapevineBuilder#stateBudget state budget}.
      *
-     * @param bytes the budget; by default three quarters of the maximum heap
+     * @param bytes default 48 GiB, whatever the heap, so that a seed replays on other machines
      * @return this builder
      */
     public SimulatedClusterBuilder stateBudget(long bytes) {

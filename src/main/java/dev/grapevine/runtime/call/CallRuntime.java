@@ -77,6 +77,7 @@ public final class CallRuntime {
             GrapevineObserver observer,
             Supplier<String> node,
             StateBudget budget,
+            long maxJobBytes,
             int maxPayloadBytes) {
         this.threads = threads;
         this.gateway = new CallGateway(commands, new TaskDispatcher(threads, MAX_SIGNAL_THREADS));
@@ -89,7 +90,7 @@ public final class CallRuntime {
                 maxPayloadBytes,
                 new ConcurrentHashMap<>());
         this.handlers = new LocalHandlers(lifecycle, context, threads);
-        this.usage = new JobUsage(SystemEnvironment.maxJobBytes(), budget, observer);
+        this.usage = new JobUsage(maxJobBytes, budget, observer);
     }
 
     public Scheduler threads() {

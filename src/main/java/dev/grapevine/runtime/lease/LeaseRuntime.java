@@ -1,5 +1,9 @@
 package dev.grapevine.runtime.lease;
 
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+
 import dev.grapevine.lease.LeaseUnavailableException;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.membership.Member;
@@ -44,7 +48,7 @@ public final class LeaseRuntime {
     final List<TaskTrigger> triggers = new CopyOnWriteArrayList<>();
 
     private final LeaseNode node;
-    private final Set<LeaseRequest> requests = ConcurrentHashMap.newKeySet();
+    private final Set<LeaseRequest> requests = Collections.synchronizedSet(new LinkedHashSet<>());
     private final Sinks.Empty<Void> resigned = Sinks.empty();
     private final Sinks.Empty<Void> aborted = Sinks.empty();
     private final Sinks.Empty<Void> stopped = Sinks.empty();
@@ -232,7 +236,7 @@ public final class LeaseRuntime {
     public void stop() {
         resigned.tryEmitEmpty();
         abort();
-        requests.stream()
+        new ArrayList<>(requests).stream()
                 .filter(request -> !request.wasGranted())
                 .forEach(request -> request.refuse(unavailable(request, STOPPING)));
         if (!requests.isEmpty()) {

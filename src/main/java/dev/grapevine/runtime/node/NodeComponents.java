@@ -2,6 +2,8 @@ package dev.grapevine.runtime.node;
 
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.runtime.Environment;
+import dev.grapevine.runtime.SimulatedScheduler;
+import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.call.CallRuntime;
 import dev.grapevine.runtime.ingress.Ingress;
@@ -47,11 +49,19 @@ public record NodeComponents(
     private static final int MAX_CALLS = 65_536;
     private static final long MAX_CALL_BYTES = 64 << 20;
 
+    /** Independent of the heap, so that a seed replays. */
+    private static final long SIMULATED_JOB_BYTES = 16L << 30;
+
     public static NodeComponents of(NodeConfig config) {
         Environment environment = config.environment();
         GrapevineObserver observer = GrapevineObserver.composite(List.of(config.observer()));
         CommandQueue commands = new CommandQueue();
         NodeViews views = new NodeViews(commands, config.expectedMembers(), environment.wallMillis());
+        boolean isSimulated = environment.lifecycle() instanceof SimulatedScheduler;
+        if (isSimulated) {
+            views.stores().pinViews();
+            views.topics().pinViews();
+        }
         NodeLog log = new NodeLog(config.cluster(), config.seeds(), environment.nanos(), () -> views.members()
                 .members()
                 .size());
@@ -85,6 +95,7 @@ public record NodeComponents(
                         observer,
                         log::node,
                         budget,
+                        isSimulated ? SIMULATED_JOB_BYTES : SystemEnvironment.maxJobBytes(),
                         config.settings().dissemination().maxPayloadBytes()),
                 storage);
     }

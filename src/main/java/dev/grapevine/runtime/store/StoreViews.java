@@ -60,6 +60,11 @@ public final class StoreViews {
         this.openStores = stores;
     }
 
+    /** See {@link WeakValueCache#pinValues()}. */
+    public void pinViews() {
+        views.pinValues();
+    }
+
     public StoreCatalog catalog() {
         return catalog;
     }

@@ -1,5 +1,8 @@
 package dev.grapevine.runtime.support;
 
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
@@ -28,12 +31,22 @@ public final class WeakValueCache<V> {
     private final Map<String, NamedReference<V>> references = new ConcurrentHashMap<>();
     private final ReferenceQueue<V> cleared = new ReferenceQueue<>();
 
+    private volatile @Nullable Queue<V> pinned;
+
+    /** Keeps all values from now on, so that the garbage collector cannot change the course of a simulation. */
+    public void pinValues() {
+        pinned = new ConcurrentLinkedQueue<>();
+    }
+
     /** Returns the value for a name, creating it if it is absent or has been garbage collected. */
     public V of(String name, Supplier<V> factory) {
         expungeCleared();
         V value = find(name);
         while (value == null) {
             V created = factory.get();
+            if (pinned != null) {
+                pinned.add(created);
+            }
             references.merge(
                     name,
                     new NamedReference<>(name, created, cleared),

@@ -43,6 +43,11 @@ public final class TopicViews {
         return topic;
     }
 
+    /** See {@link WeakValueCache#pinValues()}. */
+    public void pinViews() {
+        topics.pinValues();
+    }
+
     private void subscribersChanged(TopicChannel<?> topic, boolean hasAny) {
         if (hasAny) {
             subscribed.put(topic.stream(), topic);

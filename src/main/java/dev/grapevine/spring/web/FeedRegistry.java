@@ -50,7 +50,14 @@ final class FeedRegistry {
             String topic,
             String codec,
             Class<?> codecType,
-            @Nullable Object keyOf) {}
+            @Nullable Object keyOf) {
+
+        /** Without identity hashes, so that a simulation visits the feeds in the same order in every run. */
+        @Override
+        public int hashCode() {
+            return topic.hashCode();
+        }
+    }
 
     /** A topic, with its key function if it is keyed. */
     record Source<T>(Topic<T> topic, @Nullable Function<? super T, @Nullable String> keyOf) {

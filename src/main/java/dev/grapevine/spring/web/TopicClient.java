@@ -39,6 +39,7 @@ final class TopicClient<T, R> {
         }
     }
 
+    private final int serial;
     private final TopicFeed<T> feed;
     private final Query<T, R> query;
     private final FluxSink<StreamEvent<R>> sink;
@@ -64,6 +65,7 @@ final class TopicClient<T, R> {
             FluxSink<StreamEvent<R>> sink,
             Scheduler scheduler,
             StreamCounts counts) {
+        this.serial = feed.nextClientSerial();
         this.feed = feed;
         this.query = query;
         this.recent = query.isNew() ? query.recent() : 0;
@@ -72,6 +74,12 @@ final class TopicClient<T, R> {
         this.scheduler = scheduler;
         this.worker = scheduler.createWorker();
         this.counts = counts;
+    }
+
+    /** Not the identity hash, so that a simulation wakes the clients in the same order in every run. */
+    @Override
+    public int hashCode() {
+        return serial;
     }
 
     Query<T, R> query() {

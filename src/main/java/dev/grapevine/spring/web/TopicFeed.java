@@ -1,5 +1,7 @@
 package dev.grapevine.spring.web;
 
+import java.util.concurrent.atomic.AtomicInteger;
+
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Origin;
@@ -47,6 +49,7 @@ final class TopicFeed<T> {
     private final Map<TopicClient<T, ?>, Optional<KeyIndex.Selection>> clients = new ConcurrentHashMap<>();
 
     private final Map<String, Set<TopicClient<T, ?>>> clientsByKey = new ConcurrentHashMap<>();
+    private final AtomicInteger clientSerials = new AtomicInteger();
     private final Disposable.Swap subscription = Disposables.swap();
     private final ReplayBuffer<T> buffer;
     private final Sinks.Empty<Void> opened = Sinks.empty();
@@ -290,6 +293,10 @@ final class TopicFeed<T> {
                 : Payloads.decode(
                         Objects.requireNonNull(message.payload()),
                         source.topic().codec());
+    }
+
+    int nextClientSerial() {
+        return clientSerials.incrementAndGet();
     }
 
     synchronized void attach(TopicClient<T, ?> client) {
