@@ -300,7 +300,7 @@ public final class NodeCore {
             lifecycle.enter(Phase.JOINED);
             stores.expect(join.expectedMembers());
             joins.begin(now.nanos());
-            stores.join(now);
+            stores.join(join.possiblePeers(), now);
             topics.join(now);
             swim.initialSync(stores.isInInitialSync());
             swim.join(now, fromSwim(now));

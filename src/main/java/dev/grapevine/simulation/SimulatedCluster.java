@@ -103,7 +103,8 @@ public final class SimulatedCluster {
     }
 
     private void begin(SimulatedNode node) {
-        Grapevine started = node.start(seeds);
+        boolean areSeedsExhaustive = config.seedMembers == 0 && (time().isZero() || seeds.size() == size());
+        Grapevine started = node.start(seeds, areSeedsExhaustive);
         startHooks.forEach(hook -> hook.accept(node.index(), started));
     }
 

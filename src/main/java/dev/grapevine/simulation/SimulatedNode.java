@@ -30,11 +30,11 @@ final class SimulatedNode extends SimulatedMember {
         this.disk = new SimulatedDisk(context, host);
     }
 
-    Grapevine start(List<String> seeds) {
+    Grapevine start(List<String> seeds, boolean areSeedsExhaustive) {
         beginLife();
         grapevine = null;
         int alterations = disk.alterations();
-        Grapevine started = builder().seeds(seeds).build();
+        Grapevine started = builder(areSeedsExhaustive).seeds(seeds).build();
         grapevine = started;
         started.start().subscribe(joined -> alterationsBeforeStoredEpoch = alterations, error -> {
             if (isRunning() && grapevine == started) { // otherwise a stop has overtaken the start
@@ -44,7 +44,7 @@ final class SimulatedNode extends SimulatedMember {
         return started;
     }
 
-    private GrapevineBuilder builder() {
+    private GrapevineBuilder builder(boolean areSeedsExhaustive) {
         ClusterObserver tracer = new ClusterObserver(
                 (kind, content) -> context().trace(index(), kind, content),
                 (member, status) -> context().members().changed(this, member, status));
@@ -74,7 +74,7 @@ final class SimulatedNode extends SimulatedMember {
                 .backlogBytes(config.backlogBytes)
                 .stateBudget(config.stateBudget)
                 .observer(GrapevineObserver.composite(List.of(tracer, config.observers.apply(index()))))
-                .transport(new SimulatedTransport(context().network(), host()))
+                .transport(new SimulatedTransport(context().network(), host(), areSeedsExhaustive))
                 .environment(environment);
     }
 

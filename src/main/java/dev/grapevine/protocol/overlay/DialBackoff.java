@@ -40,6 +40,11 @@ final class DialBackoff {
         return Math.min(exponential(failures), jittered(Math.min(cap, max)));
     }
 
+    /** Like {@link #seed} without the quick first retries, and spread evenly: all members miss a seed at once. */
+    long absentSeed(int members) {
+        return SEED_NANOS / 2 + within(Math.max(SEED_NANOS / 2, members * (2_000_000_000L / SEED_DIALS_PER_SECOND)));
+    }
+
     /** Returns the maximum delay, for dials that are not urgent. */
     long slow() {
         return jittered(max);

@@ -74,6 +74,9 @@ final class DialOutcomeHandler {
             target.notBefore = turn - target.notBefore > 0 ? turn : target.notBefore;
         }
         targets.seekSeedsAgain(target, links.isEmpty(), backoff, now);
+        if (!present.contains(link.origin())) {
+            targets.expectRestart(link.address(), backoff, now);
+        }
     }
 
     private void lost(OpenLink link, LinkLoss cause, long now) {
@@ -133,7 +136,9 @@ final class DialOutcomeHandler {
         target.failures++;
         target.failedAt = now;
         target.rejected = cause != DialFailure.TIMEOUT && cause != DialFailure.UNREACHABLE;
-        target.notBefore = now + waitAfterFailure(target, cause);
+        // A pause on top of the timeout would outlast the grace period of a seed that starts meanwhile.
+        long from = target.seed && !target.rejected ? target.dialledAt : now;
+        target.notBefore = from + waitAfterFailure(target, cause);
         target.asked = false;
         Origin wanted = target.candidate;
         target.candidate = null;
@@ -158,9 +163,10 @@ final class DialOutcomeHandler {
                 || cause == DialFailure.PREDECESSOR
                 || cause == DialFailure.NOT_A_PEER;
         boolean mayStart = target.seed && !permanent;
-        if (view.isActive()) {
-            long stretch = target.seed ? view.stretch() : 1;
-            return mayStart && links.isEmpty() ? backoff.seed(target.failures, 1) : backoff.slow() * stretch;
+        if (view.isActive() && mayStart) {
+            return links.isEmpty() ? backoff.seed(target.failures, 1) : backoff.absentSeed(present.size());
+        } else if (view.isActive()) {
+            return backoff.slow() * (target.seed ? view.stretch() : 1);
         }
         if (mayStart) {
             return backoff.seed(target.failures, present.size() + 1);

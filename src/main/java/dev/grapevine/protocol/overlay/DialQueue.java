@@ -48,6 +48,7 @@ final class DialQueue {
         int slots = Math.max(0, maxDials - inFlight);
         for (DialTarget target : due.subList(0, Math.min(slots, due.size()))) {
             target.dialling = true;
+            target.dialledAt = now;
             out.add(new Effect.Dial(target.address));
         }
     }

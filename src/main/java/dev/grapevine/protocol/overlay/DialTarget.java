@@ -49,6 +49,7 @@ final class DialTarget {
     /** Whether the latest dial was rejected, as opposed to accepted or unanswered. */
     boolean rejected;
 
+    long dialledAt;
     long failedAt;
     boolean dialling;
     int failures;

@@ -93,6 +93,16 @@ final class DialTargets {
         }
     }
 
+    /** Shortens the backoff of the seeds that may have led to a member that is gone, by its address or an alias. */
+    void expectRestart(Address address, DialBackoff backoff, long now) {
+        for (DialTarget seed : byAddress.values()) {
+            if (seed.seed && (seed.address.equals(address) || (seed.member == null && seed.failures == 0))) {
+                long soon = now + backoff.absentSeed(present.size());
+                seed.notBefore = soon - seed.notBefore < 0 ? soon : seed.notBefore;
+            }
+        }
+    }
+
     /** Treats no address as a seed any more. */
     void dropSeeds() {
         byAddress.values().forEach(target -> target.listed(false, false, false, target.listedSince));

@@ -71,6 +71,7 @@ final class MemberChangeHandler {
             lost.remove(member.origin());
             present.remove(member.origin());
             vanished(member, status, now);
+            targets.expectRestart(member.address(), backoff, now);
         }
     }
 

@@ -113,11 +113,12 @@ public sealed interface Input {
      * @param seeds the addresses to try, in any order; may be empty
      * @param more whether {@link Seeds} may follow, so that an empty list does not mean that no seeds are configured
      * @param expectedMembers the configured size of the cluster, or 0
+     * @param possiblePeers how many members may be running that only their own dial would reveal
      */
-    record Join(List<Address> seeds, boolean more, int expectedMembers) implements OfMembership {
+    record Join(List<Address> seeds, boolean more, int expectedMembers, int possiblePeers) implements OfMembership {
         /** Joins a cluster of unknown size. */
         public Join(List<Address> seeds, boolean more) {
-            this(seeds, more, 0);
+            this(seeds, more, 0, 0);
         }
     }
 

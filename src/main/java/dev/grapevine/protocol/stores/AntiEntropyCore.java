@@ -244,8 +244,8 @@ public final class AntiEntropyCore {
     }
 
     /** Starts the initial sync when this member joins. */
-    public void join(Time now) {
-        readiness.join(now);
+    public void join(int possiblePeers, Time now) {
+        readiness.join(possiblePeers, now);
     }
 
     /**

@@ -79,6 +79,7 @@ final class InitialSyncTracker {
     private Filling filling = Filling.SEEKING;
     private Flags flags = new Flags(false, false);
     private boolean sawRefusal;
+    private int possiblePeers;
     private long timeoutFrom;
     private long graceFrom;
     private long voteFrom;
@@ -137,7 +138,8 @@ final class InitialSyncTracker {
         return !filling.isReady() || incompleteMillis(now) > 0;
     }
 
-    void join(Time now) {
+    void join(int possiblePeers, Time now) {
+        this.possiblePeers = possiblePeers;
         unmet = EnumSet.noneOf(ReadinessCondition.class);
         timeoutFrom = now.nanos();
         graceFrom = now.nanos();
@@ -255,10 +257,14 @@ final class InitialSyncTracker {
             progress.unmet.add(SEEDS);
         }
         boolean awaitsRetry = search.cached() && !settings.readyGracePeriod().isZero();
-        if (isFirst
-                && !refused
-                && (search.incomplete() || sawRefusal) // a peer that was just accepted has yet to introduce its cluster
-                && (awaitsRetry || !hasPassed(settings.readyGracePeriod(), graceFrom, now))) {
+        // A peer that was just accepted has yet to introduce its cluster.
+        boolean retries = (search.incomplete() || sawRefusal)
+                && (awaitsRetry || !hasPassed(settings.readyGracePeriod(), graceFrom, now));
+        // If all seeds have restarted, the data is with members that they cannot find, and that keep dialling them.
+        boolean awaitsDial = peers.size() < possiblePeers
+                && !hasPassed(settings.readyGracePeriod(), timeoutFrom, now)
+                && !hasPassed(settings.readyTimeout(), timeoutFrom, now);
+        if (isFirst && !refused && (retries || awaitsDial)) {
             progress.unmet.add(GRACE_PERIOD);
         }
     }

@@ -3,6 +3,7 @@ package dev.grapevine.runtime.node;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Phase;
+import dev.grapevine.runtime.link.SeedCoverage;
 import dev.grapevine.runtime.support.StoppedErrors;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +24,7 @@ public final class NodeJoiner {
         this.node = node;
         this.status = node.status();
         this.self = node.self();
-        if (node.hasSeeds()) {
+        if (mayHaveCluster()) {
             node.ingress().expectInitialSync(this::joinEarly);
         }
     }
@@ -39,7 +40,7 @@ public final class NodeJoiner {
 
     /** Makes removals and updates wait for the initial sync, once the join no longer depends on their callers. */
     public void holdWrites() {
-        if (node.hasSeeds()) {
+        if (mayHaveCluster()) {
             node.ingress().beginInitialSync();
         }
     }
@@ -67,15 +68,26 @@ public final class NodeJoiner {
     private boolean enter() {
         if (status.lifecycle().enter(Phase.JOINED)) {
             holdWrites();
-            if (!node.commands()
-                    .accept(new Input.Join(
-                            List.of(), node.hasSeeds(), node.config().expectedMembers()))) {
+            int expected = node.config().expectedMembers();
+            if (!node.commands().accept(new Input.Join(List.of(), node.hasSeeds(), expected, possiblePeers()))) {
                 return false;
             }
             status.beginSearch();
             node.handshake().setOpen(true);
         }
         return true;
+    }
+
+    private boolean mayHaveCluster() {
+        return node.hasSeeds() || node.config().expectedMembers() > 1;
+    }
+
+    private int possiblePeers() {
+        boolean findsAll = node.config().seedRegistry() != null
+                || (Objects.requireNonNull(status.bound()).transport() instanceof SeedCoverage coverage
+                        && coverage.areSeedsExhaustive());
+        int expected = Math.max(0, node.config().expectedMembers() - 1);
+        return findsAll ? 0 : node.hasSeeds() ? Integer.MAX_VALUE : expected;
     }
 
     private Mono<Void> joinNow() {

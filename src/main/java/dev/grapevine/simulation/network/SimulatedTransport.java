@@ -1,6 +1,7 @@
 package dev.grapevine.simulation.network;
 
 import dev.grapevine.membership.Address;
+import dev.grapevine.runtime.link.SeedCoverage;
 import dev.grapevine.transport.Endpoint;
 import dev.grapevine.transport.Handshake;
 import dev.grapevine.transport.LinkLimits;
@@ -11,16 +12,27 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /** The transport of a simulated node, for one run of its process. */
-public final class SimulatedTransport implements Transport {
+public final class SimulatedTransport implements Transport, SeedCoverage {
 
     private final SimulatedNetwork network;
     private final SimulatedHost host;
     private final Scheduler thread;
+    private final boolean areSeedsExhaustive;
 
     public SimulatedTransport(SimulatedNetwork network, SimulatedHost host) {
+        this(network, host, false);
+    }
+
+    public SimulatedTransport(SimulatedNetwork network, SimulatedHost host, boolean areSeedsExhaustive) {
         this.network = network;
         this.host = host;
         this.thread = host.thread();
+        this.areSeedsExhaustive = areSeedsExhaustive;
+    }
+
+    @Override
+    public boolean areSeedsExhaustive() {
+        return areSeedsExhaustive;
     }
 
     @Override

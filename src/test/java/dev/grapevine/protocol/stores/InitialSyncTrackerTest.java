@@ -48,7 +48,7 @@ class InitialSyncTrackerTest {
 
     @BeforeEach
     void join() {
-        readiness.join(now);
+        readiness.join(0, now);
     }
 
     @Test
