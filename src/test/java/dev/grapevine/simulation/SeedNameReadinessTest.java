@@ -69,9 +69,19 @@ class SeedNameReadinessTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"node-1", "localhost", "own-host"})
-    void aNodeThatListsOnlyItsOwnAddressIsReadyImmediately(String seed) {
+    void aNodeThatListsOnlyItsOwnAddressIsReadyAfterTheGracePeriod(String seed) {
         site.list(seed, 1);
-        assertThat(site.isReadyWithin(200, site.start(1, seed))).isTrue();
+        Grapevine node = site.start(1, seed);
+        assertThat(site.isReadyWithin(4_900, node)).isFalse();
+        assertThat(site.isReadyWithin(300, node)).isTrue();
+    }
+
+    @Test
+    void aNodeWithoutSeedsWaitsToBeDialledIfItExpectsOthers() {
+        Grapevine holder = site.start(0, "node-1");
+        holder.map("m", Codecs.utf8()).put("k", "v").subscribe();
+        site.advance(20_000);
+        assertSyncs(site.start(1, builder -> builder.expectedMembers(2)), 5_000);
     }
 
     @Test

@@ -44,6 +44,7 @@ final class InitialSyncTracker {
 
     static final Duration INCOMPLETE_FOR = Duration.ofHours(1);
     private static final Duration VOTE_WAIT = Duration.ofSeconds(2);
+    private static final Duration SEED_DIAL_WAIT = Duration.ofSeconds(5);
 
     /** The local state of the stores. */
     interface LocalState {
@@ -262,6 +263,7 @@ final class InitialSyncTracker {
                 && (awaitsRetry || !hasPassed(settings.readyGracePeriod(), graceFrom, now));
         // If all seeds have restarted, the data is with members that they cannot find, and that keep dialling them.
         boolean awaitsDial = peers.size() < possiblePeers
+                && (peers.isEmpty() || !hasPassed(SEED_DIAL_WAIT, timeoutFrom, now))
                 && !hasPassed(settings.readyGracePeriod(), timeoutFrom, now)
                 && !hasPassed(settings.readyTimeout(), timeoutFrom, now);
         if (isFirst && !refused && (retries || awaitsDial)) {

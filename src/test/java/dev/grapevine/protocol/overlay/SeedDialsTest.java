@@ -149,6 +149,18 @@ class SeedDialsTest extends OverlayScript {
     }
 
     @Test
+    void anAliasOfAMemberThatIsGoneIsDialledWithinTwoSeconds() {
+        join(SEED);
+        linkUpThrough(SEED, smaller);
+        meet(larger);
+        waitsOfDetours(SEED, 8);
+        linkDown(smaller, LinkLoss.LOST);
+        changed(smaller, MemberStatus.DEAD);
+
+        assertThat(run(2_050)).contains(dial(SEED));
+    }
+
+    @Test
     void linksThatComeAndGoDoNotPutOffASeedThatIsAnotherName() {
         join(SEED);
         linkUpThrough(SEED, smaller);
