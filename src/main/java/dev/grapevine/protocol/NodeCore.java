@@ -46,6 +46,7 @@ import dev.grapevine.protocol.stores.AntiEntropyCore;
 import dev.grapevine.protocol.stores.Census;
 import dev.grapevine.protocol.topics.DisseminationCore;
 import dev.grapevine.protocol.topics.backpressure.RemoteSubscribers;
+import dev.grapevine.protocol.topics.outbound.StartOrderResolver;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -378,6 +379,7 @@ public final class NodeCore {
             capabilities.infer(peer, false);
             relays.updateZone(peer);
         } else if (frame instanceof Relayed relayed) {
+            starts().reported(relayed.sender(), relayed.uptimeMillis(), now);
             relays.receive(peer, relayed, swim.present(), now, out);
         } else if (frame instanceof EpidemicFrame rumor) {
             rumors.receive(peer, rumor, now, out);
@@ -391,7 +393,7 @@ public final class NodeCore {
 
     private Effect route(Effect effect) {
         if (effect instanceof Effect.Send send) {
-            Effect.Send routed = relays.route(stores.compress(send, latest));
+            Effect.Send routed = starts().stamp(relays.route(stores.compress(send, latest)), latest);
             links.sent(routed);
             return routed;
         }
@@ -711,11 +713,6 @@ public final class NodeCore {
         monitor.seen(effect, latest);
         if (effect instanceof Effect.Noted noted) {
             tuner.noted(noted.event(), noted.count(), latest);
-            if (noted.event() == ProtocolEvent.PROBE_FAILED
-                    || noted.event() == ProtocolEvent.OWN_PAUSE_NOTICED
-                    || noted.event() == ProtocolEvent.REFUTED) {
-                topics.separated(latest);
-            }
             if (noted.event() == ProtocolEvent.REFUTED) {
                 tailLoss.refuted(latest.nanos());
             }
@@ -760,6 +757,10 @@ public final class NodeCore {
     /** Returns the check of whether a peer belongs to this deployment, for use between steps. */
     public DeploymentGuard deployment() {
         return overlay.deployment();
+    }
+
+    public StartOrderResolver starts() {
+        return topics.starts();
     }
 
     /** Returns the reason to refuse a link to a peer, based on its id and address, or null to admit it. */

@@ -26,6 +26,7 @@ public final class AffiliationCodec {
         }
         out.writeByte(LISTINGS.indexOf(affiliation.listing()));
         writeLongs(out, affiliation.seeds(), Affiliation.MAX_SEEDS, "seeds");
+        out.writeVarint(affiliation.uptimeMillis(), "uptime");
         return Bytes.wrap(ByteBufUtil.getBytes(
                 out.toBuffer(size -> Unpooled.wrappedBuffer(new byte[size]).clear())));
     }
@@ -45,7 +46,8 @@ public final class AffiliationCodec {
                 lineage,
                 expected,
                 listing < LISTINGS.size() ? LISTINGS.get(listing) : Listing.NONE,
-                readLongs(in, Affiliation.MAX_SEEDS, "seeds"));
+                readLongs(in, Affiliation.MAX_SEEDS, "seeds"),
+                in.remaining() > 0 ? in.readVarint("uptime") : 0);
     }
 
     private static void writeLongs(WireWriter out, List<Long> values, int max, String field) {

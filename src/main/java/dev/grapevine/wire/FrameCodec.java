@@ -104,6 +104,9 @@ public final class FrameCodec {
         write(relayed.frame());
         if (relayed.version() > 1) {
             writer.writeVarint(relayed.version(), "version");
+            if (relayed.uptimeMillis() > 0) {
+                writer.writeVarint(relayed.uptimeMillis(), "uptime");
+            }
         }
         writer.close(body);
     }
@@ -120,8 +123,9 @@ public final class FrameCodec {
         Frame frame = lane >= LANES.length || type == FrameType.RELAYED ? null : readBody(type, in);
         in.close(inner);
         int version = in.remaining() > 0 ? Math.max(1, in.readInt(Integer.MAX_VALUE, "version")) : 1;
+        long uptime = version > 1 && in.remaining() > 0 ? in.readVarint("uptime") : 0;
         return frame != null && Relayed.canCarry(frame)
-                ? new Relayed(sender, ValueWire.listOf(to), LANES[lane], frame, version)
+                ? new Relayed(sender, ValueWire.listOf(to), LANES[lane], frame, version, uptime)
                 : null; // skipped like an unknown type
     }
 

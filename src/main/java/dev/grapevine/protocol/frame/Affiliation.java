@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
  * @param expected the member that the dialler believes to be at the dialled address, if any
  * @param listing how the dialler's seeds list the dialled address
  * @param seeds the hashes of the dialler's seed addresses
+ * @param uptimeMillis how long ago the member began to join, or 0 if that is unknown
  */
-public record Affiliation(List<Long> lineage, @Nullable Origin expected, Listing listing, List<Long> seeds) {
+public record Affiliation(List<Long> lineage, @Nullable Origin expected, Listing listing, List<Long> seeds, long uptimeMillis) {
 
     public static final int MAX_LINEAGE = 32;
     public static final int MAX_SEEDS = 256;

@@ -14,8 +14,9 @@ import java.util.List;
  * @param frame the relayed frame; an empty digest only signals that the route is open
  * @param version the newest protocol version common to sender and relay, in place of a hello between members without a
  *     link
+ * @param uptimeMillis the uptime of the sender, likewise, or 0
  */
-public record Relayed(Origin sender, List<Origin> to, Lane lane, Frame frame, int version) implements Frame {
+public record Relayed(Origin sender, List<Origin> to, Lane lane, Frame frame, int version, long uptimeMillis) implements Frame {
 
     /** The maximum number of destinations per frame. */
     public static final int MAX_RECEIVERS = 256;
@@ -23,6 +24,10 @@ public record Relayed(Origin sender, List<Origin> to, Lane lane, Frame frame, in
     /** Copies the list. */
     public Relayed {
         to = List.copyOf(to);
+    }
+
+    public Relayed(Origin sender, List<Origin> to, Lane lane, Frame frame, int version) {
+        this(sender, to, lane, frame, version, 0);
     }
 
     /** Creates a frame that advertises no version. */

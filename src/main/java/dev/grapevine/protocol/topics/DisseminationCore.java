@@ -83,8 +83,8 @@ import org.jspecify.annotations.Nullable;
  * partial-view mode it travels along its publisher's {@linkplain BroadcastTree tree}, every member retains what it
  * received, and any neighbour repairs, or as a last resort the publisher.
  *
- * <p>For each member a stream starts with the first message published after the publisher sees that member, linked or
- * not, or with sequence 1 if the member was running before the publisher. From there on the member receives every
+ * <p>For each member a stream starts with the first message published since that member started, which the
+ * {@link StartOrderResolver} tells, and at the latest when the publisher sees it. From there on the member receives every
  * message or a gap.
  *
  * <p>The two sides are independent: {@link LocalStreams} publishes and serves requests, {@link InboundStreams}
@@ -263,6 +263,7 @@ public final class DisseminationCore implements PublishCapacity {
 
     /** Records that this member starts to join its cluster. */
     public void join(Time now) {
+        startOrder.join(now.nanos());
         joinGuard.join(now.nanos());
     }
 
@@ -313,9 +314,8 @@ public final class DisseminationCore implements PublishCapacity {
         silent.isSilent = isSilent;
     }
 
-    /** Records a sign that this member was cut off from others or paused, and may have missed a join. */
-    public void separated(Time now) {
-        silent.separatedAt = now.nanos();
+    public StartOrderResolver starts() {
+        return startOrder;
     }
 
     /** Sets how credit gets its links in partial-view mode. */
@@ -414,7 +414,7 @@ public final class DisseminationCore implements PublishCapacity {
     }
 
     /**
-     * Handles a new link. A new peer receives what is published from now on; one that reconnects with the same epoch
+     * Handles a new link. A new peer receives the messages of its lifetime; one that reconnects with the same epoch
      * resumes at its position.
      *
      * @param peer the peer
@@ -427,11 +427,9 @@ public final class DisseminationCore implements PublishCapacity {
         if (before != null) {
             inbound.replaced(before, now.nanos());
         }
-        if (!topology.wasEverPartial()) { // otherwise a member without a reader may have been present for long
-            local.discover(peer, silent.wasSeparated(now.nanos()), now);
-        }
-        local.linkUp(peer, startOrder.meet(peer, now.nanos()), neighbours.presentSince(peer), now.nanos(), out);
-        inbound.linkUp(neighbour, now.nanos(), out);
+        startOrder.meet(peer, now.nanos());
+        local.linkUp(peer, neighbours.presentSince(peer), now.nanos(), out);
+        inbound.linkUp(neighbour, startOrder.startOf(peer), now.nanos(), out);
         order.linkUp();
         silent.linkUp(peer, now.nanos());
         replays.linkUp(peer, now.nanos());
@@ -507,8 +505,8 @@ public final class DisseminationCore implements PublishCapacity {
      */
     public void memberPresent(Origin member, Time now, Effects out) {
         neighbours.present(member, now.nanos());
-        local.discover(member, silent.wasSeparated(now.nanos()), now);
-        local.memberPresent(member, startOrder.meet(member, now.nanos()));
+        startOrder.meet(member, now.nanos());
+        local.memberPresent(member);
         inbound.memberPresent(member, now.nanos(), ordered(now, out));
         replays.memberPresent(member, now.nanos());
     }
@@ -843,7 +841,7 @@ public final class DisseminationCore implements PublishCapacity {
         replays.tick(now.nanos(), out);
         replays.proceed(now.nanos(), out);
         neighbours.tick(now.nanos());
-        startOrder.tick();
+        startOrder.tick(now.nanos());
         if (topology.isPartial()) {
             ledger.waive(subscribers::isBeyondLimit, out);
         }

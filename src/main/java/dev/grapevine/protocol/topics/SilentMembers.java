@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the members that were declared dead for their silence alone. They may only be paused or
@@ -43,9 +42,6 @@ final class SilentMembers {
 
     Predicate<Origin> isSilent = member -> false;
 
-    /** The time of the latest sign of a partition or a local pause. */
-    @Nullable Long separatedAt;
-
     SilentMembers(Topology topology) {
         this.topology = topology;
         this.neighbours = topology.neighbours();
@@ -53,11 +49,6 @@ final class SilentMembers {
 
     boolean contains(Origin member) {
         return silent.containsKey(member);
-    }
-
-    /** Returns whether this member is, or just was, separated from others. */
-    boolean wasSeparated(long now) {
-        return !silent.isEmpty() || (separatedAt != null && now - separatedAt < Limits.STARTS_NANOS);
     }
 
     void linkUp(Origin peer, long now) {
@@ -69,9 +60,7 @@ final class SilentMembers {
     List<Origin> changed(Member member, MemberStatus status, boolean isLinked, long now) {
         Origin origin = member.origin();
         if (status.isPresent()) {
-            if (silent.remove(origin) != null) {
-                separatedAt = now;
-            }
+            silent.remove(origin);
             return terminate(other -> other.member.id().equals(member.id()) || other.isAt(member.address()));
         }
         // In partial-view mode, only an open link or a long suspicion shows that a member was not killed.

@@ -11,6 +11,7 @@ import dev.grapevine.protocol.overlay.DeploymentGuard;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.topics.outbound.StartOrderResolver;
 import dev.grapevine.runtime.cluster.MembershipLog;
 import dev.grapevine.transport.Handshake;
 import dev.grapevine.wire.AffiliationCodec;
@@ -65,9 +66,9 @@ public final class NodeHandshake implements Handshake {
         membershipCheck = membership;
     }
 
-    /** Sets the check that tells this deployment from others with the same cluster name. */
-    public void setDeployment(DeploymentGuard guard, Supplier<Time> clock) {
-        deployment = new Deployment(guard, clock);
+    /** Sets the check that tells this deployment from others with the same cluster name, and who exchanges uptimes. */
+    public void setDeployment(DeploymentGuard guard, StartOrderResolver starts, Supplier<Time> clock) {
+        deployment = new Deployment(guard, starts, clock);
     }
 
     /** Sets the callback for a dial that is refused because its peer has a link already. */
@@ -177,15 +178,17 @@ public final class NodeHandshake implements Handshake {
     }
 
     /** Adapts the guard to the encoded extension of a hello. */
-    private record Deployment(DeploymentGuard guard, Supplier<Time> clock) {
+    private record Deployment(DeploymentGuard guard, StartOrderResolver starts, Supplier<Time> clock) {
 
         Bytes extension(@Nullable Address dialled) {
-            return AffiliationCodec.encode(guard.affiliation(dialled, clock.get()));
+            Time now = clock.get();
+            return AffiliationCodec.encode(guard.affiliation(dialled, starts.ownUptime(now), now));
         }
 
         @Nullable DialFailure judge(Member peer, Bytes extension, boolean dialled) {
             try {
                 Affiliation remote = AffiliationCodec.decode(extension);
+                starts.reported(peer.origin(), remote.uptimeMillis(), clock.get());
                 return dialled ? null : guard.judge(peer, remote, clock.get());
             } catch (MalformedFrameException e) {
                 return DialFailure.NOT_A_PEER;

@@ -66,7 +66,7 @@ final class NodeLoop {
         core.setMaxConnections(bound.transport().limits().maxConnections());
         node.handshake().setMembershipCheck(core::refusalOf);
         node.handshake().onRedial(peer -> node.commands().accept(new Input.Redialled(peer)));
-        node.handshake().setDeployment(core.deployment(), environment::now);
+        node.handshake().setDeployment(core.deployment(), core.starts(), environment::now);
         node.views().members().setLeaveCheck(core::hasLeft);
         node.views().setBadLinksSource(core::badLinks);
         links.setPublishCapacity(core.publishCapacity());

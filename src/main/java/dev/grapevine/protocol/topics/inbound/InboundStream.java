@@ -387,6 +387,7 @@ public final class InboundStream extends KnownStream {
         // and created a new one since.
         progress.beginWith(Math.min(start, held.first()));
         progress.progressed(now);
+        progress.unretainedAt = now;
         knownLast = Math.max(knownLast, next() - 1);
         for (Range missing : held.absent(next(), knownLast)) {
             holes.add(missing.from(), missing.to(), now + settings.pullDelay().toNanos());

@@ -23,6 +23,7 @@ import dev.grapevine.protocol.topics.stream.Neighbours;
 import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.Range;
 import dev.grapevine.protocol.topics.stream.RequestBudget;
+import dev.grapevine.protocol.topics.stream.RetainedRuns;
 import dev.grapevine.protocol.topics.stream.RetainedWindow;
 import dev.grapevine.protocol.topics.stream.Topology;
 import dev.grapevine.protocol.topics.stream.TreeDigestSender;
@@ -394,8 +395,8 @@ public final class InboundStreams {
         out.add(new Effect.Rejected(reason, peer, detail));
     }
 
-    /** Handles a new link. For a new peer the forwarded streams start at about their current positions. */
-    public void linkUp(Neighbour neighbour, long now, Effects out) {
+    /** Handles a new link. For a new peer the forwarded streams start where they were at its start, if that is known. */
+    public void linkUp(Neighbour neighbour, @Nullable Long startedAt, long now, Effects out) {
         InboundSource source = table.source(neighbour.origin());
         if (source != null) {
             table.returned(source);
@@ -405,8 +406,18 @@ public final class InboundStreams {
         if (topology.isPartial()) {
             Long arrival = neighbours.presentSince(neighbour.origin());
             long since = (arrival == null ? now : arrival) - Limits.START_LOOKBACK_NANOS;
-            neighbour.setStarts(table.lastByIndex(forwarded.firstAddedSince(since)), table.everKnown());
+            Map<RetainedRuns, Long> recent = forwarded.firstAddedSince(since);
+            long[] last = table.lastByIndex(stream -> Math.min(
+                    recent.getOrDefault(stream.runs(), Long.MAX_VALUE),
+                    startedAt == null ? Long.MAX_VALUE : firstOwed(stream, startedAt, now)));
+            neighbour.setStarts(last, table.everKnown());
         }
+    }
+
+    /** A peer that was cut off is owed the whole stream if this member cannot tell where it was at that peer's start. */
+    private long firstOwed(InboundStream stream, long startedAt, long now) {
+        boolean isUnknown = now - startedAt >= Limits.FIRST_LINKS_NANOS && stream.progress().unretainedAt - startedAt >= 0;
+        return isUnknown ? 1 : Math.max(1, forwarded.firstOwed(stream.runs(), startedAt, now));
     }
 
     /** Handles the replacement of a link, which may have lost the requests sent over it. */

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -188,12 +189,9 @@ public final class InboundTable {
     }
 
     /** Returns each stream's position before its recent messages, by index: where it starts for a new neighbour. */
-    long[] lastByIndex(Map<RetainedRuns, Long> firstAddedSince) {
+    long[] lastByIndex(ToLongFunction<InboundStream> first) {
         long[] last = new long[indexes.length()];
-        forEach(stream -> {
-            Long first = firstAddedSince.get(stream.runs());
-            last[stream.index()] = first == null ? stream.last() : Math.min(stream.last(), first - 1);
-        });
+        forEach(stream -> last[stream.index()] = Math.min(stream.last(), first.applyAsLong(stream) - 1));
         return last;
     }
 

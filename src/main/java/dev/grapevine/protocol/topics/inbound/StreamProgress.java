@@ -27,6 +27,9 @@ final class StreamProgress {
     private long progressAt;
     private @Nullable RetainedWindow window;
 
+    /** When the stream was opened, or last delivered messages without retaining them. */
+    long unretainedAt;
+
     StreamProgress(InboundStream stream, ReorderBuffer held, Holes holes, LargeMessages large, long pullDelay) {
         this.stream = stream;
         this.held = held;
@@ -106,6 +109,8 @@ final class StreamProgress {
                     payloads,
                     stream.edges().way());
             window.add(stream.runs(), run, now);
+        } else {
+            unretainedAt = now;
         }
     }
 

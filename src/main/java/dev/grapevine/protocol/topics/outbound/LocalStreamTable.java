@@ -55,6 +55,10 @@ final class LocalStreamTable {
         return active.values();
     }
 
+    Collection<LocalStream> idle() {
+        return idle.values();
+    }
+
     /** Returns the active and idle streams of a topic or pattern. */
     List<LocalStream> select(String name) {
         return Stream.concat(idle.select(name).stream(), active.select(name).stream())

@@ -20,7 +20,6 @@ import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.RejectReason;
-import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.topics.stream.BroadcastTree;
 import dev.grapevine.protocol.topics.stream.DigestBatch;
 import dev.grapevine.protocol.topics.stream.KnownStream;
@@ -342,13 +341,18 @@ public final class LocalStreams {
         return zones;
     }
 
-    public void linkUp(Origin peer, boolean wasRunningFirst, @Nullable Long presentSince, long now, Effects out) {
+    public void linkUp(Origin peer, @Nullable Long presentSince, long now, Effects out) {
         schedule.suspectLoss(now);
         isIdle = false;
         mayBeServing = true;
-        RemoteReader reader = readers.linkUp(peer, wasRunningFirst, presentSince);
+        RemoteReader reader = readers.linkUp(peer, presentSince);
         reader.interest().reset(); // the peer may have forgotten its mutes, and otherwise repeats them
         missed.linkUp(peer, now);
+        if (!reader.starts().isFinal) {
+            reader.starts().isFinal = true;
+            streams.all().forEach(stream -> coverLifetime(reader, stream, now));
+            streams.idle().forEach(stream -> coverLifetime(reader, stream, now));
+        }
         List<LocalStream> advertised = new ArrayList<>(streams.all());
         for (String topic : missed.starts(peer).keySet()) {
             LocalStream stream = streams.known(topic);
@@ -362,10 +366,24 @@ public final class LocalStreams {
         }
     }
 
+    /** Moves a start back to the first message of the reader's lifetime. If that is evicted, a gap covers all evicted. */
+    private void coverLifetime(RemoteReader reader, LocalStream stream, long now) {
+        Long startedAt = startOrder.startOf(reader.origin());
+        long owed = startedAt == null ? Long.MAX_VALUE : window.firstOwed(stream.runs(), startedAt, now);
+        long first = owed == 0 || startOrder.wasRunningFirst(reader.origin(), now) ? stream.begin() : owed;
+        if (!isIdle(stream)) {
+            reader.starts().moveBack(stream, first);
+        }
+        // With partial views, it may have read an idle stream through others, and forgotten it.
+        if (first < start(stream, reader) && !topology.wasEverPartial()) {
+            missed.add(reader.origin(), stream.topic(), first, now);
+        }
+    }
+
     /** Sends the final positions to a peer that has a link, whether or not it is a neighbour. */
     public void leave(Origin peer, @Nullable Long presentSince, Effects out) {
         isIdle = false;
-        RemoteReader reader = readers.linkUp(peer, false, presentSince);
+        RemoteReader reader = readers.linkUp(peer, presentSince);
         sendDigest(reader, unmuted(reader, streams.all()), out);
     }
 
@@ -398,19 +416,9 @@ public final class LocalStreams {
     }
 
     /** Fixes the start positions for a visible member, since the application may publish for it before it is linked. */
-    public void memberPresent(Origin member, boolean wasRunningFirst) {
+    public void memberPresent(Origin member) {
         if (!topology.isPartial()) {
-            readers.memberPresent(member, wasRunningFirst);
-        }
-    }
-
-    /** Lets a member that a partition or a pause may have hidden read what was published since both were running. */
-    public void discover(Origin member, boolean wasSeparated, Time now) {
-        if (!topology.isPartial() && !topology.neighbours().isJoining(now.nanos()) && !readers.knows(member)) {
-            Long startedAt = startOrder.meetLater(member, now);
-            if (startedAt != null && wasSeparated) { // otherwise only clock skew makes a joiner look old
-                readers.startAt(member, startedAt);
-            }
+            readers.memberPresent(member);
         }
     }
 

@@ -48,6 +48,12 @@ final class MissedStreams {
         });
     }
 
+    /** Records a start that had moved before a member was first linked. */
+    void add(Origin member, String topic, long start, long now) {
+        absences.computeIfAbsent(member, met -> new Absence(new LinkedHashMap<>(), now + RETURN_NANOS))
+                .starts.put(topic, start);
+    }
+
     /** Returns the recorded positions of a member, by stream name. */
     Map<String, Long> starts(Origin member) {
         Absence absence = absences.get(member);

@@ -26,8 +26,6 @@ final class Readers {
     /** The start positions that are kept for all removed members together. */
     private static final int MAX_REMOVED_STARTS = 1 << 18;
 
-    private static final StreamStarts FROM_FIRST = new StreamStarts(new long[0], 0);
-
     private final Topology topology;
     private final LocalStreamTable streams;
     private final RetainedWindow window;
@@ -75,7 +73,7 @@ final class Readers {
     /** Returns the reader for a guest, or null if it is new and there are too many. */
     @Nullable RemoteReader guest(Origin peer) {
         return guests.size() < MAX_GUESTS
-                ? guests.computeIfAbsent(peer, absent -> new RemoteReader(peer, FROM_FIRST, repairs))
+                ? guests.computeIfAbsent(peer, absent -> new RemoteReader(peer, new StreamStarts(new long[0], 0), repairs))
                 : guests.get(peer);
     }
 
@@ -95,10 +93,9 @@ final class Readers {
      * Registers a link, and returns the peer's reader.
      *
      * @param peer the peer
-     * @param wasRunningFirst whether it was running when this member joined, and so is owed all earlier messages
      * @param presentSince since when it has been reachable through others, or null if it did not arrive recently
      */
-    RemoteReader linkUp(Origin peer, boolean wasRunningFirst, @Nullable Long presentSince) {
+    RemoteReader linkUp(Origin peer, @Nullable Long presentSince) {
         RemoteReader reader = unlinked.remove(peer);
         if (reader == null) {
             reader = linked.get(peer);
@@ -106,8 +103,8 @@ final class Readers {
         if (reader == null) {
             // Members that arrived in partial-view mode were not recorded. One that arrived long ago knows all streams,
             // except those that started since or that it was partitioned from.
-            boolean isOwedAll = wasRunningFirst || (topology.wasEverPartial() && presentSince == null);
-            reader = met(peer, isOwedAll || presentSince == null ? starts(isOwedAll) : startsOfNeighbour(presentSince));
+            boolean isOwedAll = topology.wasEverPartial();
+            reader = met(peer, presentSince == null ? starts(isOwedAll) : startsOfNeighbour(presentSince));
         }
         linked.put(peer, reader);
         return reader;
@@ -122,22 +119,10 @@ final class Readers {
     }
 
     /** Fixes the start positions for a visible member, since the application may publish for it before it is linked. */
-    void memberPresent(Origin member, boolean wasRunningFirst) {
+    void memberPresent(Origin member) {
         if (!linked.containsKey(member) && !unlinked.containsKey(member)) {
-            remember(met(member, starts(wasRunningFirst)));
+            remember(met(member, starts(false)));
         }
-    }
-
-    boolean knows(Origin member) {
-        return linked.containsKey(member) || unlinked.containsKey(member) || removed.containsKey(member);
-    }
-
-    /** Starts an unknown member at the messages published since a time. If some are evicted, a gap covers all evicted. */
-    void startAt(Origin member, long since) {
-        remember(met(member, streams.starts(stream -> {
-            long first = stream.runs().firstSince(since);
-            return first == 0 ? stream.begin() : Math.min(first, stream.last() + 1);
-        })));
     }
 
     void memberGone(Origin member) {
@@ -145,7 +130,7 @@ final class Readers {
         RemoteReader reader = last == null ? unlinked.remove(member) : last;
         // A member that arrived in partial-view mode may have no reader, and may return in a full mesh.
         if (reader != null || (topology.wasEverPartial() && !removed.containsKey(member))) {
-            keep(member, reader == null ? FROM_FIRST : reader.starts(), removed, maxRemoved());
+            keep(member, reader == null ? new StreamStarts(new long[0], 0) : reader.starts(), removed, maxRemoved());
             while (removed.values().stream().mapToLong(StreamStarts::size).sum() > MAX_REMOVED_STARTS) {
                 removed.remove(removed.keySet().iterator().next());
             }

@@ -3,21 +3,25 @@ package dev.grapevine.protocol.topics.outbound;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
+import dev.grapevine.protocol.frame.Relayed;
 import dev.grapevine.protocol.step.Capability;
+import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Neighbours;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which peers were running before this member, and so receive what it published before it had any link.
+ * Tells when peers started, and so which messages they are owed. Wall clocks may disagree, so members report their
+ * uptime in hellos and over relays. Transit time makes a start seem later, never earlier.
  *
- * <p>Epochs answer that only as well as wall clocks agree. A new member therefore adds its uptime to the digests for
- * its first peers, and a receiver with a longer uptime reads its streams from the beginning.
+ * <p>Up to 0.5.0, peers report none. Those that a new member meets first are owed all its messages if they have a lower
+ * epoch, or a longer uptime than its digests show.
  */
 public final class StartOrderResolver {
 
@@ -26,8 +30,13 @@ public final class StartOrderResolver {
     private final PeerCapabilities capabilities;
     private final LongSupplier uptimeNanos;
 
-    /** First peers that are younger by epoch and later ones that are older, with the uptime at which each was met. */
-    private final Map<Origin, Long> undecided = new HashMap<>();
+    /** The peers that this member met while it was joining, and when. */
+    private final Map<Origin, Long> firstPeers = new HashMap<>();
+
+    private final Map<Origin, Report> reports = new HashMap<>();
+    private @Nullable Long joinedAt;
+
+    private record Report(long startedAt, long receivedAt) {}
 
     public StartOrderResolver(
             Origin self, Neighbours neighbours, PeerCapabilities capabilities, LongSupplier uptimeNanos) {
@@ -37,34 +46,61 @@ public final class StartOrderResolver {
         this.uptimeNanos = uptimeNanos;
     }
 
-    /** Registers a member, and returns whether its epoch shows that it was running when this one joined. */
-    public boolean meet(Origin member, long now) {
-        if (!neighbours.isJoining(now)) {
-            return false;
-        }
-        if (member.epoch() < self.epoch()) {
-            return true;
-        }
-        undecided.putIfAbsent(member, uptimeNanos.getAsLong());
-        return false;
+    public void join(long now) {
+        joinedAt = now;
     }
 
-    /**
-     * Registers a member that this one first meets after its own join, perhaps because a partition hid it.
-     *
-     * @return when it started according to its epoch, in local nanoseconds, or null if that was before this member
-     */
-    public @Nullable Long meetLater(Origin member, Time now) {
-        if (member.epoch() < self.epoch()) {
-            undecided.put(member, uptimeNanos.getAsLong());
+    public long ownUptime(Time now) {
+        return millisSince(joinedAt, now);
+    }
+
+    private static long millisSince(@Nullable Long start, Time now) {
+        return start == null ? 0 : Math.max(1, (now.nanos() - start) / 1_000_000);
+    }
+
+    /** Records a peer's uptime, unless it is 0 or there are too many. */
+    public void reported(Origin peer, long uptimeMillis, Time now) {
+        if (uptimeMillis > 0 && reports.size() < Limits.UNLINKED_PEERS) {
+            long nanos = Math.min(TimeUnit.MILLISECONDS.toNanos(uptimeMillis), Long.MAX_VALUE / 2);
+            reports.put(peer, new Report(now.nanos() - nanos, now.nanos()));
         }
-        long age = Math.max(0, now.wallMillis() - member.epoch());
-        return age <= uptimeMillis() ? now.nanos() - age * 1_000_000 : null;
+    }
+
+    /** Adds the sender's uptime to a relayed digest or heartbeat, which opens a route as a hello opens a link. */
+    public Effect.Send stamp(Effect.Send send, Time now) {
+        if (send.frame() instanceof Relayed relayed && relayed.frame() instanceof StreamDigest digest) {
+            Origin sender = relayed.sender();
+            long uptime = millisSince(sender.equals(self) ? joinedAt : startOf(sender), now);
+            Relayed stamped = new Relayed(sender, relayed.to(), relayed.lane(), digest, relayed.version(), uptime);
+            return new Effect.Send(send.to(), send.lane(), stamped);
+        }
+        return send;
+    }
+
+    /** Returns when a peer started, in local nanoseconds, or null if it has not reported that recently. */
+    public @Nullable Long startOf(Origin peer) {
+        Report report = reports.get(peer);
+        return report == null ? null : report.startedAt;
+    }
+
+    public void meet(Origin member, long now) {
+        if (neighbours.isJoining(now)) {
+            firstPeers.putIfAbsent(member, now);
+        }
+    }
+
+    /** Returns whether a peer started before this member, and so is owed all its messages. */
+    boolean wasRunningFirst(Origin peer, long now) {
+        Long startedAt = startOf(peer);
+        return startedAt != null
+                ? now - startedAt >= uptimeNanos.getAsLong()
+                : firstPeers.containsKey(peer) && peer.epoch() < self.epoch();
     }
 
     /** Returns the uptime to send in a digest for this peer, or 0 for none. */
     long uptimeMillisFor(Origin peer) {
-        return undecided.containsKey(peer) && capabilities.supports(peer, Capability.UPTIME)
+        boolean isUndecided = firstPeers.containsKey(peer) && (peer.epoch() >= self.epoch() || startOf(peer) != null);
+        return isUndecided && capabilities.supports(peer, Capability.UPTIME)
                 ? Math.max(1, uptimeMillis())
                 : 0;
     }
@@ -94,7 +130,8 @@ public final class StartOrderResolver {
         return uptimeNanos.getAsLong() / 1_000_000;
     }
 
-    public void tick() {
-        undecided.values().removeIf(metAt -> uptimeNanos.getAsLong() - metAt > Limits.STARTS_NANOS);
+    public void tick(long now) {
+        firstPeers.values().removeIf(metAt -> now - metAt > Limits.STARTS_NANOS);
+        reports.values().removeIf(report -> now - report.receivedAt > Limits.STARTS_NANOS);
     }
 }

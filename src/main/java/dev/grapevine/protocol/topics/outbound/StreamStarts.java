@@ -6,6 +6,9 @@ final class StreamStarts {
     private final long[] next;
     private final long begun;
 
+    /** Whether the peer has been told of them. */
+    boolean isFinal;
+
     /**
      * Creates a snapshot.
      *
@@ -19,6 +22,12 @@ final class StreamStarts {
 
     long of(LocalStream stream) {
         return stream.number() < begun ? Math.max(next[stream.index()], stream.start()) : stream.start();
+    }
+
+    void moveBack(LocalStream stream, long start) {
+        if (stream.number() < begun) {
+            next[stream.index()] = Math.min(next[stream.index()], start);
+        }
     }
 
     int size() {

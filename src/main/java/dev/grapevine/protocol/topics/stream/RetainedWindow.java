@@ -85,6 +85,18 @@ public final class RetainedWindow {
         return firsts;
     }
 
+    /**
+     * Returns {@link RetainedRuns#firstSince} the start of a peer. One that joins promptly is owed nothing of a stream
+     * that is evicted within seconds, or every join under load would begin with a gap.
+     */
+    public long firstOwed(RetainedRuns runs, long startedAt, long now) {
+        long first = runs.firstSince(startedAt);
+        boolean isBusy = runs.windowBytes > quietBytes
+                && bytes > limit / 4
+                && startedAt - order.getFirst().added < Limits.FIRST_LINKS_NANOS;
+        return now - startedAt < Limits.FIRST_LINKS_NANOS && (first == 0 || isBusy) ? Long.MAX_VALUE : first;
+    }
+
     /** Evicts everything retained of streams that will receive no more messages. */
     public void forget(List<? extends KnownStream> streams) {
         for (KnownStream stream : streams) {
