@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.storage.log.GoldenDirectory;
-import dev.grapevine.storage.log.StoreContent;
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
@@ -14,10 +13,7 @@ class GoldenCensusTest {
 
     @Test
     void theStoredCensusHasTheVotersWithTheirDirectoriesAndAbsences() throws IOException {
-        StoreContent census =
-                StoreContent.of(GoldenDirectory.RELEASE_0_4.stores()).get(Census.STORE);
-
-        assertThat(census.writes())
+        assertThat(GoldenDirectory.RELEASE_0_4.writes(Census.STORE))
                 .map(GoldenCensusTest::describe)
                 .containsExactlyInAnyOrder(
                         "entry b617e375 RUNNING voter=true directory=6721ea09966e907f/f626878ae42a70fb since=0",
@@ -25,6 +21,13 @@ class GoldenCensusTest {
                         "entry 014f4a8a RUNNING voter=true directory=967524e8677ae939/d8c736b274669337 since=0",
                         "entry b473201f RUNNING voter=true directory=6b6ba7d70e1fee85/6ce7f790758fc8af since=0",
                         "note b473201f LOST voter=true directory=6b6ba7d70e1fee85/6ce7f790758fc8af since=1577837390017");
+    }
+
+    @Test
+    void votersKeepTheRetirementThatTheyAcknowledged() throws IOException {
+        assertThat(GoldenDirectory.RELEASE_0_5.writes(Census.STORE))
+                .map(write -> CensusEntry.decode(write.key(), write.value()).retirement())
+                .containsExactlyInAnyOrder(0x56d242e63a5589c1L, 0x56d242e63a5589c1L, 0L, 0L, 0L);
     }
 
     private static String describe(Operation write) {

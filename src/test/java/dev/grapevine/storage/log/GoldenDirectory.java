@@ -3,6 +3,7 @@ package dev.grapevine.storage.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.storage.SyncPolicy;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /** A directory that a simulated member of a release wrote. Every later release must read it, so it is never regenerated. */
@@ -27,7 +29,13 @@ public enum GoldenDirectory {
      * Jobs, leases, once-only names, task runs and the census, written by c0b6ef37. Of five members, one left and one
      * crashed at 00:09:50, and the owner of the directory crashed at 00:10:15.
      */
-    RELEASE_0_4("release-0.4.0");
+    RELEASE_0_4("release-0.4.0"),
+
+    /**
+     * The fields that 55264a45 added. Of five members, one left, one was retired, and one was restarted during six
+     * attempts of a job. The directory was copied at 00:04:43, while its owner held 270 locks and ran a task.
+     */
+    RELEASE_0_5("release-0.5.0");
 
     private final String folder;
 
@@ -64,6 +72,11 @@ public enum GoldenDirectory {
         Start loaded = new Start(disk, "simulated", Start.SELF, 1);
         assertThat(loaded.reports).isEmpty();
         return loaded.stores;
+    }
+
+    /** Loads the current writes of one store. */
+    public Set<Operation> writes(String store) throws IOException {
+        return StoreContent.of(stores()).get(store).writes();
     }
 
     private Map<String, byte[]> files() throws IOException {
