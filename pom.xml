@@ -5,7 +5,7 @@
 
   <groupId>dev.grapevine</groupId>
   <artifactId>grapevine</artifactId>
-  <version>0.5.0-SNAPSHOT</version>
+  <version>0.6.0-SNAPSHOT</version>
 
   <name>Grapevine</name>
   <description>Turns the instances of a service into their own event bus: brokerless membership, topics and
@@ -56,8 +56,8 @@
     <sample.main/>
     <sample.arguments/>
     <sample.jvm/>
-    <!-- The latest release (0.4.0), built from the git history for the API comparison and the rolling-upgrade tests. -->
-    <grapevine.released>c0b6ef376aec</grapevine.released>
+    <!-- The latest release (0.5.0), built from the git history for the API comparison and the rolling-upgrade tests. -->
+    <grapevine.released>55264a456c3e</grapevine.released>
     <grapevine.released.jars>${project.basedir}/target-released/${grapevine.released}</grapevine.released.jars>
     <!-- Whether to fail, instead of skipping the comparisons, if the release cannot be built. -->
     <grapevine.released.required>false</grapevine.released.required>
@@ -977,11 +977,6 @@
               <include>dev.grapevine.transport.rsocket.RSocketTransport</include>
               <include>dev.grapevine.wire.Hello</include>
             </includes>
-            <excludes>
-              <!-- Annotation elements with a default are compatible (JLS 13.5.7), but japicmp reports them as abstract. -->
-              <exclude>dev.grapevine.spring.handler.GrapevineScheduled#maxRepeats()</exclude>
-              <exclude>dev.grapevine.spring.handler.GrapevineScheduled#maxLateness()</exclude>
-            </excludes>
             <includeExclusively>true</includeExclusively>
             <onlyModified>true</onlyModified>
             <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>

@@ -46,12 +46,12 @@ class OldClusterUpgradeProcessTest {
     }
 
     @Test
-    void aRollingUpgradeAloneMakesCallsCheap() throws Exception {
+    void callsStayCheapAfterARollingUpgrade() throws Exception {
         start(RollingUpgradeProcessTest.releasedClassPath(), "released", RESTARTS);
 
         roll("released", CURRENT, "upgraded");
 
-        // A new cluster needs 35 KB for each caller and peer, and an old one of 0.4.0 needs 2.3 MB.
+        // A new cluster needs 35 KB for each caller and peer. Listing all past writers would take 2.3 MB.
         assertThat(bytesOfCalls()).isLessThan(70_000L * MEMBERS * (MEMBERS - 1));
         stopAll();
     }
