@@ -68,7 +68,10 @@ class ZonesTest {
     void requestsAndLocksUseARelayWhenALinkBetweenZonesFailsAmidMessages() {
         SimulatedCluster cluster = start(1, "a", "b");
         List<List<Delivery<String>>> given = listen(cluster);
-        cluster.node(3).service("quote", Codecs.utf8(), Codecs.utf8()).serve(call -> Mono.just("ok")).subscribe();
+        cluster.node(3)
+                .service("quote", Codecs.utf8(), Codecs.utf8())
+                .serve(call -> Mono.just("ok"))
+                .subscribe();
         for (int i = 0; i < 80; i++) {
             publish(cluster, i);
             if (i == 20) {
@@ -78,7 +81,8 @@ class ZonesTest {
         }
 
         Duration prompt = Duration.ofSeconds(3);
-        Mono<String> request = cluster.node(0).service("quote", Codecs.utf8(), Codecs.utf8()).request("price");
+        Mono<String> request =
+                cluster.node(0).service("quote", Codecs.utf8(), Codecs.utf8()).request("price");
         assertThat(cluster.await(request, prompt)).isEqualTo("ok");
         Mono<Boolean> lock = cluster.node(3).leases(Replicas.all()).tryRun("lock", lease -> Mono.empty());
         assertThat(cluster.await(lock, prompt)).isTrue();

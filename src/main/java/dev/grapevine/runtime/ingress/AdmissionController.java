@@ -364,7 +364,8 @@ public final class AdmissionController {
             return false;
         }
         // A source must not overtake the earlier single calls of its stream.
-        WaitQueue calls = throttled.get(new PublishFlow(flow.stream(), false, waiter.flow().feedback()));
+        WaitQueue calls = throttled.get(
+                new PublishFlow(flow.stream(), false, waiter.flow().feedback()));
         return calls != null && !calls.isEmpty() && calls.first().ticket < waiter.ticket;
     }
 

@@ -46,7 +46,8 @@ final class PublishQueue {
     private final AtomicInteger normalBlockers = new AtomicInteger();
 
     /** Counts large calls by the hash of their stream. A collision only sends a message through admission control. */
-    private final AtomicInteger[] largeBlockers = Stream.generate(AtomicInteger::new).limit(64).toArray(AtomicInteger[]::new);
+    private final AtomicInteger[] largeBlockers =
+            Stream.generate(AtomicInteger::new).limit(64).toArray(AtomicInteger[]::new);
 
     private final Queue<PublishCall> queue = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean drainScheduled = new AtomicBoolean();

@@ -620,10 +620,15 @@ class IngressTest {
             node.submissions.publish("another", Priority.NORMAL, PAYLOAD, false).subscribe();
             node.run();
             node.publish(Bytes.utf8("c")).subscribe();
-            node.submissions.publishAll("t", Priority.NORMAL, Flux.just(Bytes.utf8("d")), () -> false).subscribe();
+            node.submissions
+                    .publishAll("t", Priority.NORMAL, Flux.just(Bytes.utf8("d")), () -> false)
+                    .subscribe();
             node.run();
             assertThat(node.published()).containsExactly("a", "x");
-            assertThat(node.submissions.publish("another", Priority.NORMAL, PAYLOAD, false).toFuture()).isDone();
+            assertThat(node.submissions
+                            .publish("another", Priority.NORMAL, PAYLOAD, false)
+                            .toFuture())
+                    .isDone();
             node.run();
 
             if (isCancelled) {
@@ -634,7 +639,8 @@ class IngressTest {
             }
             node.run();
 
-            assertThat(String.join("", node.published()).replace(" ", "")).isEqualTo(isCancelled ? "axxbcd" : "axxLbcd");
+            assertThat(String.join("", node.published()).replace(" ", ""))
+                    .isEqualTo(isCancelled ? "axxbcd" : "axxLbcd");
             assertThat(node.isOverAtOnce(PAYLOAD)).isTrue();
         }
     }
