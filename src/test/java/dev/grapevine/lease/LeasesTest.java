@@ -230,6 +230,19 @@ class LeasesTest {
     }
 
     @Test
+    void clockJumpsCauseNoSecondLeader() {
+        electFirstMember();
+
+        for (int jump = 0; jump < 6; jump++) {
+            cluster.faults().clock(2 - jump % 3, ofMinutes(jump < 3 ? 1 : -1));
+
+            assertThat(cluster.runUntil(() -> leading.size() > 1, SOON)).isFalse();
+            assertThat(leading).hasSize(1);
+        }
+        assertThat(terms).extracting(Lease::token).isSorted().doesNotHaveDuplicates();
+    }
+
+    @Test
     void aMinorityGetsUnavailableEvenIfItsReplicaShowsAHolder() {
         electFirstMember();
         cluster.partition(Set.of(2), Set.of(0, 1));

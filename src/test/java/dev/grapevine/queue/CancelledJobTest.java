@@ -89,6 +89,24 @@ class CancelledJobTest {
         assertThat(storedEntries()).isOne();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theStoreEndsEmptyAfterTheOwnerHasGone(boolean crashes) {
+        startFirst(jobs.sleep(LONG));
+        jobs.await(keyed(0).enqueue("second").then(keyed(2).cancel("document")));
+        JobOptions shared = JobOptions.defaults().withId("shared").withDelay(LONG);
+        jobs.await(Mono.when(keyed(0).enqueue("third", shared), keyed(2).enqueue("third", shared)));
+
+        if (crashes) {
+            jobs.cluster.crash(0);
+        } else {
+            jobs.stop(0);
+        }
+        jobs.until(() -> storedEntries() == 0);
+
+        assertThat(jobs.done).containsExactly("first", "second", "third");
+    }
+
     private void startFirst(Mono<?> handler) {
         jobs.work(job -> job.value().equals("first") ? handler : Mono.empty(), 1);
         jobs.await(keyed(0).enqueue("first", NAMED));

@@ -186,6 +186,22 @@ class CrashingJobTest {
         assertThat(lines).singleElement().asString().contains("queue 'mails'", "last copy");
     }
 
+    /** After a crash, the last member would wait for twelve minutes. */
+    @Test
+    void aKillBetweenTheLeaveAndTheReleaseOfJobsIsNotTheirCrash() {
+        JobCluster jobs = new JobCluster(2);
+        jobs.work(job -> Mono.never(), 1);
+        jobs.await(jobs.queue(1).enqueue("export"));
+        jobs.cluster.advance(SECOND);
+        jobs.work(Duration.ZERO, 0);
+
+        jobs.await(jobs.cluster.node(1).leave());
+        jobs.cluster.crash(1);
+        jobs.cluster.advance(Duration.ofSeconds(30));
+
+        assertThat(jobs.done).containsExactly("export");
+    }
+
     @Test
     void aMemberWithStorageDoesNotWait() {
         JobCluster jobs = new JobCluster(2, builder -> builder.storage(SyncPolicy.EVERY_SECOND));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.grapevine.LogLines;
+import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.simulation.Partition;
 import dev.grapevine.storage.SyncPolicy;
 import java.time.Duration;
@@ -128,6 +129,30 @@ class JobHandoverTest {
         jobs.cluster.advance(Duration.ofSeconds(11));
 
         assertThat(jobs.done).hasSize(160);
+    }
+
+    @Test
+    void aJobSentWhileItsLinkIsReleasedRunsOnceOnAWorkerThatStops() {
+        JobCluster jobs = new JobCluster(8, builder -> builder.latency(Duration.ofMillis(100), Duration.ZERO)
+                .settings(NodeSettings.defaults()
+                        .withOverlay(overlay -> overlay.withMaxPeers(6).withViews(views -> views.withViews(3, 8)))));
+        jobs.cluster.advance(Duration.ofSeconds(30));
+        int worker = IntStream.range(1, 8)
+                .filter(member -> jobs.cluster.node(0).links().stream()
+                        .noneMatch(link -> link.peer().origin().equals(jobs.cluster.origin(member))))
+                .findFirst()
+                .orElseThrow();
+        jobs.work(job -> jobs.sleep(Duration.ofSeconds(job.value().equals("long") ? 5 : 0)), worker);
+        jobs.await(jobs.queue(0).send("short"));
+        jobs.cluster.advance(Duration.ofMillis(12_500)); // both ends have released the link, which is still open
+
+        jobs.queue(0).send("long").subscribe();
+        jobs.until(() -> jobs.runs.size() == 2);
+        jobs.cluster.stop(worker);
+        jobs.work(Duration.ZERO, 0);
+        jobs.cluster.advance(Duration.ofSeconds(15));
+
+        assertThat(jobs.started()).containsExactly("short", "long");
     }
 
     @Test

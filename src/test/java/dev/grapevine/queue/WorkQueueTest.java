@@ -125,6 +125,36 @@ class WorkQueueTest {
     }
 
     @Test
+    void aSenderThatFloodsTheQueueKeepsAllWorkersBusyAndStarvesNobody() {
+        List.of(0, 1, 2).forEach(member -> work(member, 2, job -> take(Duration.ofSeconds(1))));
+        started(at(0).sendAll(numbers(2_000)).then());
+
+        cluster.advance(Duration.ofMillis(9_900));
+
+        assertThat(runs).hasSize(60);
+        cluster.await(Mono.when(at(1).send("a"), at(2).send("b")), Duration.ofSeconds(3));
+    }
+
+    @Test
+    void theJobsOfAKeyKeepTheirOrderWhileWorkersStopAndCrash() {
+        WorkQueue<String> keyed = at(0, QueueOptions.<String>defaults().withKey(job -> "key"));
+        work(1, 4, job -> take(Duration.ofSeconds(2)));
+        Mono<Void> sent = started(keyed.sendAll(numbers(3)).then());
+        cluster.advance(Duration.ofSeconds(1));
+        work(2, 4, job -> Mono.never());
+
+        cluster.stop(1);
+        cluster.advance(Duration.ofSeconds(5));
+        cluster.restart(1);
+        await(cluster.node(1).ready());
+        work(1, 4, job -> Mono.empty());
+        cluster.crash(2);
+
+        await(sent);
+        assertThat(runs).containsExactly("0@1#1", "1@2#1", "1@1#2", "2@1#1");
+    }
+
+    @Test
     void aFailingJobIsRetriedWithBackoffAndThenBecomesADeadLetter() {
         List<Long> starts = new ArrayList<>();
         Set<String> ids = new HashSet<>();
@@ -221,6 +251,21 @@ class WorkQueueTest {
         split.heal();
 
         await(sent);
+        assertThat(runs).containsExactly("a@1#1");
+    }
+
+    @Test
+    void aJobThatTakesAnHourRunsOnceAcrossAShortLossOfItsLink() {
+        work(1, 1, job -> take(Duration.ofHours(1)));
+        Mono<Void> sent = started(at(0).send("a"));
+        cluster.advance(Duration.ofMinutes(30));
+        work(2, 1, job -> Mono.empty());
+
+        Partition cut = cluster.faults().reject(Set.of(0), Set.of(1));
+        cluster.advance(Duration.ofSeconds(2));
+        cut.heal();
+
+        cluster.await(sent, Duration.ofMinutes(31));
         assertThat(runs).containsExactly("a@1#1");
     }
 

@@ -70,6 +70,21 @@ class IncompleteSyncTest {
     }
 
     @Test
+    void aJoinerThatCompletesAfterItsTimeoutRepeatsItsEarlyRemovals() {
+        cluster.grow(2);
+        map(1).remove("k0").subscribe();
+        cluster.advance(Duration.ofMillis(24));
+        cluster.crash(0);
+        cluster.await(cluster.node(1).ready(), LIMIT);
+        assertThat(cluster.node(1).initialSync().stage()).isEqualTo(Stage.TIMED_OUT);
+
+        cluster.replace(0);
+        cluster.advance(SOON);
+
+        assertThat(map(0).snapshot().keySet()).hasSize(ENTRIES - 1).doesNotContain("k0");
+    }
+
+    @Test
     void deploysInheritTheMarkForAnHour() {
         loseSource();
         for (int old = 1; old <= 3; old++) {

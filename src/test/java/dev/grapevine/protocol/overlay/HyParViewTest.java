@@ -194,6 +194,24 @@ class HyParViewTest extends HyParViewScript {
     }
 
     @Test
+    void aMemberThatLosesItsLastNeighbourAsksThoseThatRefusedIt() {
+        withNeighbours();
+        linkDown(2);
+        for (int step = 0; step < 200; step++) {
+            while (!dialled.isEmpty()) {
+                int peer = dialled.remove(0).port();
+                linkUp(peer);
+                hears(peer, new Disconnect());
+            }
+            run(50);
+        }
+
+        assertThat(hears(1, new Disconnect()))
+                .anyMatch(effect ->
+                        effect instanceof Effect.Send send && send.frame().equals(new Neighbour(true)));
+    }
+
+    @Test
     void anAnswerThatDoesNotComeIsNotAwaitedForEverAndTheAskedIsToldSo() {
         int contact = entered(1, 2, 3);
         linkUp(contact);
