@@ -149,8 +149,9 @@ public final class GrapevineBuilder {
     /**
      * Sets the seeds, the members through which this node joins the cluster. One reachable seed is enough.
      *
-     * <p>All instances can use the same list, even if it includes their own address. A node without seeds stays alone
-     * until others join it.
+     * <p>All instances can use the same list, even if it includes their own address. List at least two, so that
+     * instances can join while one is down. A node that finds no ready peer waits some seconds for a running cluster to
+     * dial it before it is ready. A node without seeds stays alone until others join it.
      *
      * <p>Every IPv4 and IPv6 address of a host is a seed, so you can use the name of a whole service, such as a
      * Kubernetes headless service. Hosts are resolved every 10 s. The JDK caches DNS results for 30 s, so a new address

@@ -387,7 +387,7 @@ public record GrapevineProperties(
      * @param handOverTimeout Maximum time that shutdown waits for a peer to receive the data that only this instance
      *     holds. Applies once when the node leaves and again when it stops, where it restarts whenever the peer
      *     answers. Set to 0 to skip the wait.
-     * @param readyGracePeriod Time for which startup retries unreachable seeds before it assumes that this is the first
+     * @param readyGracePeriod Time for which startup looks for a ready peer before it assumes that this is the first
      *     instance.
      * @param readyWhenRefused Whether an instance that its cluster refuses (TLS, admission rule, version) starts
      *     without the cluster's data.

@@ -32,7 +32,8 @@ public interface Handshake {
 
     /**
      * Returns the opaque bytes that the transport sends at the end of the local hello. They keep deployments with the
-     * same cluster name apart; without them, peers are admitted by that name alone.
+     * same cluster name apart; without them, peers are admitted by that name alone. They also carry the uptime, without
+     * which a member that starts while cut off misses the messages of that time.
      *
      * @param dialled the address passed to {@link Endpoint#connect}, or null when answering a peer that has been
      *     {@linkplain #admitted admitted}

@@ -29,7 +29,7 @@ import reactor.core.publisher.Mono;
  * A Vert.x 5 cluster manager that keeps nodes, event bus registrations and asynchronous maps in Grapevine.
  *
  * <pre>{@code
- * ClusterManager manager = new GrapevineClusterManager(Grapevine.builder("orders").seeds("10.0.0.1:7946"));
+ * ClusterManager manager = new GrapevineClusterManager(Grapevine.builder("orders").seeds("10.0.0.1", "10.0.0.2"));
  * Future<Vertx> vertx = Vertx.builder().withClusterManager(manager).buildClustered();
  * }</pre>
  *

@@ -199,6 +199,7 @@ class KubernetesGuideTest {
                         "grapevine.bind", "127.0.0.1:0"))
                 .run(
                         "--HOSTNAME=" + pod,
+                        "--grapevine.maps.ready-grace-period=0s",
                         "--grapevine.expected-members="
                                 + expectedMembers().at("/value").asString());
     }

@@ -107,7 +107,12 @@ class CutOffStartTest {
     }
 
     private static SimulatedCluster start(int members, NodeSettings settings, long seed) {
-        SimulatedCluster cluster = SimulatedCluster.builder().members(members).settings(settings).encoding(true).seed(seed).start();
+        SimulatedCluster cluster = SimulatedCluster.builder()
+                .members(members)
+                .settings(settings)
+                .encoding(true)
+                .seed(seed)
+                .start();
         cluster.advance(Duration.ofSeconds(6));
         publish(cluster, 0, "earlier");
         cluster.advance(Duration.ofSeconds(1));
@@ -126,7 +131,9 @@ class CutOffStartTest {
 
     private static List<Object> subscribe(SimulatedCluster cluster, int node) {
         List<Object> received = new ArrayList<>();
-        cluster.node(node).topic("t", Codecs.utf8()).deliveries()
+        cluster.node(node)
+                .topic("t", Codecs.utf8())
+                .deliveries()
                 .subscribe(each -> received.add(each instanceof Message<String> message ? message.value() : each));
         return received;
     }

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param seeds the hashes of the dialler's seed addresses
  * @param uptimeMillis how long ago the member began to join, or 0 if that is unknown
  */
-public record Affiliation(List<Long> lineage, @Nullable Origin expected, Listing listing, List<Long> seeds, long uptimeMillis) {
+public record Affiliation(
+        List<Long> lineage, @Nullable Origin expected, Listing listing, List<Long> seeds, long uptimeMillis) {
 
     public static final int MAX_LINEAGE = 32;
     public static final int MAX_SEEDS = 256;

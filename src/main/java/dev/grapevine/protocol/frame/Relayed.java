@@ -16,7 +16,8 @@ import java.util.List;
  *     link
  * @param uptimeMillis the uptime of the sender, likewise, or 0
  */
-public record Relayed(Origin sender, List<Origin> to, Lane lane, Frame frame, int version, long uptimeMillis) implements Frame {
+public record Relayed(Origin sender, List<Origin> to, Lane lane, Frame frame, int version, long uptimeMillis)
+        implements Frame {
 
     /** The maximum number of destinations per frame. */
     public static final int MAX_RECEIVERS = 256;

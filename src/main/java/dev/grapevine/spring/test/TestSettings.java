@@ -59,8 +59,10 @@ final class TestSettings {
         if (!test.makes(SEEDS)) { // a test that sets seeds wants to join the application's cluster
             settings.put(SEEDS, "");
             settings.put("grapevine.leases.rule", "all"); // the expected members of production are absent
-            settings.put("grapevine.maps.ready-grace-period", "0s");
             settings.put(CLUSTER, LoopbackCluster.newName());
+        }
+        if (!test.makes(SEEDS) || "".equals(environment.getProperty(SEEDS))) {
+            settings.put("grapevine.maps.ready-grace-period", "0s"); // no cluster will dial a free port
         }
         if (test.makes(STORAGE)
                 && !PropertyText.text(environment.getProperty(STORAGE)).isEmpty()) {

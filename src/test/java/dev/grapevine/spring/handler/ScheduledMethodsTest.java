@@ -158,8 +158,12 @@ class ScheduledMethodsTest {
             """)
     @Tag("ci")
     void theRuleFollowsTheExpectedMembersUnlessItIsSet(String one, String other, String rule, CapturedOutput log) {
-        ConfigurableApplicationContext context =
-                start(application().properties(one, other, "logging.level.dev.grapevine.spring.handler=info"));
+        ConfigurableApplicationContext context = start(application()
+                .properties(
+                        one,
+                        other,
+                        "grapevine.maps.ready-grace-period=0s",
+                        "logging.level.dev.grapevine.spring.handler=info"));
         assertThat(log).doesNotContain("Leases and scheduled tasks");
 
         assertThat(context.getBean(Leases.class)

@@ -416,7 +416,8 @@ public final class InboundStreams {
 
     /** A peer that was cut off is owed the whole stream if this member cannot tell where it was at that peer's start. */
     private long firstOwed(InboundStream stream, long startedAt, long now) {
-        boolean isUnknown = now - startedAt >= Limits.FIRST_LINKS_NANOS && stream.progress().unretainedAt - startedAt >= 0;
+        boolean isUnknown =
+                now - startedAt >= Limits.FIRST_LINKS_NANOS && stream.progress().unretainedAt - startedAt >= 0;
         return isUnknown ? 1 : Math.max(1, forwarded.firstOwed(stream.runs(), startedAt, now));
     }
 

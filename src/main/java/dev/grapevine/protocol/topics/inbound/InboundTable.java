@@ -11,7 +11,6 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.topics.stream.ByteBudget;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Pacer;
-import dev.grapevine.protocol.topics.stream.RetainedRuns;
 import dev.grapevine.protocol.topics.stream.RetainedWindow;
 import dev.grapevine.protocol.topics.stream.StreamId;
 import dev.grapevine.protocol.topics.stream.Topology;

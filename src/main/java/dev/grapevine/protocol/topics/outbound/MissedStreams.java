@@ -51,7 +51,8 @@ final class MissedStreams {
     /** Records a start that had moved before a member was first linked. */
     void add(Origin member, String topic, long start, long now) {
         absences.computeIfAbsent(member, met -> new Absence(new LinkedHashMap<>(), now + RETURN_NANOS))
-                .starts.put(topic, start);
+                .starts
+                .put(topic, start);
     }
 
     /** Returns the recorded positions of a member, by stream name. */

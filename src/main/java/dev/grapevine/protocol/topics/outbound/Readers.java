@@ -73,7 +73,8 @@ final class Readers {
     /** Returns the reader for a guest, or null if it is new and there are too many. */
     @Nullable RemoteReader guest(Origin peer) {
         return guests.size() < MAX_GUESTS
-                ? guests.computeIfAbsent(peer, absent -> new RemoteReader(peer, new StreamStarts(new long[0], 0), repairs))
+                ? guests.computeIfAbsent(
+                        peer, absent -> new RemoteReader(peer, new StreamStarts(new long[0], 0), repairs))
                 : guests.get(peer);
     }
 

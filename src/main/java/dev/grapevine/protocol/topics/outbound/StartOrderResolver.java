@@ -100,9 +100,7 @@ public final class StartOrderResolver {
     /** Returns the uptime to send in a digest for this peer, or 0 for none. */
     long uptimeMillisFor(Origin peer) {
         boolean isUndecided = firstPeers.containsKey(peer) && (peer.epoch() >= self.epoch() || startOf(peer) != null);
-        return isUndecided && capabilities.supports(peer, Capability.UPTIME)
-                ? Math.max(1, uptimeMillis())
-                : 0;
+        return isUndecided && capabilities.supports(peer, Capability.UPTIME) ? Math.max(1, uptimeMillis()) : 0;
     }
 
     /** Moves the start of the sender's streams to their beginning if the sender started after this member. */

@@ -15,6 +15,8 @@ public final class Leader {
         try (Grapevine alice = start("alice");
                 Grapevine bob = start("bob", alice.self().address().toString());
                 Grapevine carol = start("carol", alice.self().address().toString())) {
+            Mono.when(alice.ready(), bob.ready(), carol.ready()).block();
+
             // All three compete. cache() lets the steps below wait on one subscription.
             Flux<Term> terms =
                     Flux.merge(compete(alice), compete(bob), compete(carol)).cache();
@@ -43,7 +45,7 @@ public final class Leader {
         return Mono.just(new Term(node, lease.token())).concatWith(Mono.never());
     }
 
-    /** Starts a node on a free port, and waits until it has joined its seeds and holds their state. */
+    /** Starts a node on a free port. The first one is not ready yet, because it expects others. */
     private static Grapevine start(String name, String... seeds) {
         Grapevine node = Grapevine.builder("basics")
                 .name(name)
@@ -51,7 +53,7 @@ public final class Leader {
                 .seeds(seeds)
                 .expectedMembers(3)
                 .build();
-        node.start().then(node.ready()).block();
+        node.start().block();
         return node;
     }
 }

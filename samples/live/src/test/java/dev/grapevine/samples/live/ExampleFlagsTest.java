@@ -33,6 +33,7 @@ class ExampleFlagsTest {
                 LiveApplication.class,
                 "--server.port=0",
                 "--grapevine.seeds=",
+                "--grapevine.maps.ready-grace-period=0s",
                 "--grapevine.storage.path=" + data.resolve("solo"));
         examples.addTo("http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port") + "/");
         return context;
