@@ -379,7 +379,7 @@ public final class NodeCore {
             capabilities.infer(peer, false);
             relays.updateZone(peer);
         } else if (frame instanceof Relayed relayed) {
-            starts().reported(relayed.sender(), relayed.uptimeMillis(), now);
+            starts().reported(relayed, now);
             relays.receive(peer, relayed, swim.present(), now, out);
         } else if (frame instanceof EpidemicFrame rumor) {
             rumors.receive(peer, rumor, now, out);

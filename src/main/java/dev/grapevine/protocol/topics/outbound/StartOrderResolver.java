@@ -66,6 +66,14 @@ public final class StartOrderResolver {
         }
     }
 
+    /** A relayed frame may have waited on a stalled link, so an epoch counts if such a wait explains the difference. */
+    public void reported(Relayed relayed, Time now) {
+        long uptime = relayed.uptimeMillis();
+        long wait = now.wallMillis() - relayed.sender().epoch() - uptime;
+        boolean isStale = uptime > 0 && wait > 0 && wait < Limits.STARTS_NANOS / 1_000_000;
+        reported(relayed.sender(), isStale ? uptime + wait : uptime, now);
+    }
+
     /** Adds the sender's uptime to a relayed digest or heartbeat, which opens a route as a hello opens a link. */
     public Effect.Send stamp(Effect.Send send, Time now) {
         if (send.frame() instanceof Relayed relayed && relayed.frame() instanceof StreamDigest digest) {
