@@ -68,5 +68,50 @@
         <excludedGroups/>
       </properties>
     </profile>
+    <profile>
+      <!-- Inside Grapevine's repository, a leaked Netty buffer fails the tests. A copy of this pom does not need it. -->
+      <id>leak-check</id>
+      <activation>
+        <file><exists>../../src/test/java/dev/grapevine/leaks</exists></file>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>org.junit.platform</groupId>
+          <artifactId>junit-platform-launcher</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <testResources>
+          <testResource><directory>src/test/resources</directory></testResource>
+          <testResource>
+            <directory>../../src/test/resources</directory>
+            <includes><include>**/*junit*</include></includes>
+          </testResource>
+        </testResources>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>build-helper-maven-plugin</artifactId>
+            <version>3.6.1</version>
+            <executions>
+              <execution>
+                <goals><goal>add-test-source</goal></goals>
+                <configuration><sources>../../src/test/java/dev/grapevine/leaks</sources></configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <!-- Child processes inherit it. -->
+              <environmentVariables>
+                <JDK_JAVA_OPTIONS>-Dio.netty.customResourceLeakDetector=dev.grapevine.leaks.BufferLeaks$Detector -Dleaks.report=target/leaks.txt</JDK_JAVA_OPTIONS>
+              </environmentVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 </project>

@@ -1,5 +1,6 @@
 package dev.grapevine.process;
 
+import dev.grapevine.leaks.BufferLeaks;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -106,6 +107,9 @@ final class MemberProcess {
                 "-Xshare:auto",
                 "-cp",
                 properties.getOrDefault(CLASS_PATH, System.getProperty("java.class.path"))));
+        if (!properties.containsKey(CLASS_PATH)) { // a release cannot be fixed
+            command.addAll(BufferLeaks.childOptions());
+        }
         properties.forEach((property, value) -> command.add("-D" + property + "=" + value));
         command.addAll(List.of(properties.getOrDefault(MAIN, MemberMain.class.getName()), name, address));
         command.addAll(seeds);
