@@ -16,6 +16,8 @@ import java.util.Map;
  */
 record EvictionMark(Origin publisher, Map<String, Long> numbers) {
 
+    private static final String MALFORMED = "Malformed eviction mark: pass the result of evictionMark() unchanged";
+
     String format() {
         StringBuilder text = new StringBuilder(publisher.id() + " " + publisher.epoch());
         numbers.forEach((cache, number) -> text.append(' ')
@@ -29,12 +31,16 @@ record EvictionMark(Origin publisher, Map<String, Long> numbers) {
     static EvictionMark parse(String text) {
         String[] words = text.split(" ", -1);
         if (words.length % 2 != 0) {
-            throw new IllegalArgumentException("Malformed eviction mark: pass the result of evictionMark() unchanged");
+            throw new IllegalArgumentException(MALFORMED);
         }
-        Map<String, Long> numbers = new LinkedHashMap<>();
-        for (int i = 2; i < words.length; i += 2) {
-            numbers.put(URLDecoder.decode(words[i], UTF_8), Long.parseLong(words[i + 1]));
+        try {
+            Map<String, Long> numbers = new LinkedHashMap<>();
+            for (int i = 2; i < words.length; i += 2) {
+                numbers.put(URLDecoder.decode(words[i], UTF_8), Long.parseLong(words[i + 1]));
+            }
+            return new EvictionMark(new Origin(MemberId.parse(words[0]), Long.parseLong(words[1])), numbers);
+        } catch (IllegalArgumentException badWord) {
+            throw new IllegalArgumentException(MALFORMED, badWord);
         }
-        return new EvictionMark(new Origin(MemberId.parse(words[0]), Long.parseLong(words[1])), numbers);
     }
 }

@@ -99,8 +99,14 @@ final class ValueSerializer {
                 .asSubclass(ClusterSerializable.class)
                 .getConstructor()
                 .newInstance();
-        object.readFromBuffer(
-                0, Buffer.buffer(bytes.slice(start, bytes.length() - start).toArray()));
+        Buffer content =
+                Buffer.buffer(bytes.slice(start, bytes.length() - start).toArray());
+        // Vert.x allocates the declared length, up to 2 GiB, before it checks it.
+        boolean isJson = object.getClass() == JsonObject.class || object.getClass() == JsonArray.class;
+        if (isJson && content.getUnsignedInt(0) > content.length()) {
+            throw new IllegalArgumentException("its JSON is truncated");
+        }
+        object.readFromBuffer(0, content);
         return object;
     }
 

@@ -189,7 +189,7 @@ final class AntiEntropyWire {
         long session = in.readLong("session");
         Cursor cursor = readCursor(in, "cursor");
         return new StateRequest(
-                store, session, cursor, in.remaining() > 0 ? in.readInt(Integer.MAX_VALUE, "chunks") : 1);
+                store, session, cursor, in.remaining() > 0 ? Math.max(1, in.readInt(Integer.MAX_VALUE, "chunks")) : 1);
     }
 
     static StoreSummary readSummary(WireReader in) {

@@ -3,6 +3,7 @@ package dev.grapevine.cache;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.grapevine.Mutations;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
@@ -78,5 +79,28 @@ class EvictionTest {
         assertThat(List.of(keys.isAll(), keys.count(), keys.named().size())).containsExactly(true, 1, 0);
         keys.add(EvictionKeys.of(5));
         assertThat(keys.named()).isEmpty();
+    }
+
+    /** A topic counts any exception of its codec as a rejection. */
+    @Test
+    void mutatedEvictionsAreReadOrRejected() {
+        EvictionKeys<Bytes> keys = new EvictionKeys<>();
+        keys.add(Bytes.utf8("key"));
+        Eviction.History history = new Eviction.History(Map.of(Bytes.utf8("old"), 4L), 5);
+        Eviction eviction =
+                new Eviction(keys, Set.of(new Origin(new MemberId(1, 2), 3)), history, new Eviction.Range(6, 7));
+
+        Mutations.of(Eviction.CODEC::decode)
+                .rejectedBy(RuntimeException.class, "")
+                .verify(Eviction.CODEC.encode(eviction));
+    }
+
+    @Test
+    void mutatedMarksAreReadOrRejected() {
+        EvictionMark mark = new EvictionMark(new Origin(new MemberId(1, 2), 3), Map.of("prices/all", 4L));
+
+        Mutations.of(text -> EvictionMark.parse(text.utf8()))
+                .rejectedBy(IllegalArgumentException.class, "Malformed eviction mark")
+                .verify(Bytes.utf8(mark.format()));
     }
 }

@@ -3,6 +3,7 @@ package dev.grapevine.vertx;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.Mutations;
 import dev.grapevine.bytes.Bytes;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
@@ -32,6 +33,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -71,6 +73,7 @@ class ValueSerializerTest {
                 new byte[] {1, 2},
                 Buffer.buffer("text"),
                 JsonObject.of("a", JsonArray.of(1, null)),
+                JsonArray.of("a"),
                 'c',
                 new long[] {1, 2},
                 Instant.ofEpochSecond(7),
@@ -158,5 +161,14 @@ class ValueSerializerTest {
             out.writeObject(value);
         }
         return Bytes.wrap(bytes.toByteArray());
+    }
+
+    @Test
+    @Tag("ci")
+    void mutatedEntriesAreReadOrRejected() {
+        Mutations.of(serializer::deserialize)
+                .rejectedBy(IllegalStateException.class, "Cannot deserialize a map entry")
+                .overhead(1 << 20)
+                .verify(values().map(serializer::serialize));
     }
 }

@@ -2,19 +2,23 @@ package dev.grapevine.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Mutations;
+import dev.grapevine.TestScale;
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.frame.CallSegment;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.MembershipFrame;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
-import java.lang.management.ManagementFactory;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Function;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,54 +31,41 @@ import org.junit.jupiter.api.Test;
 class FrameFuzzTest {
 
     private static final long SEED = 20_261_122;
-    private static final int INPUTS = 250_000;
-
-    /** What a byte on the wire may cost on the heap: labels of one letter and no value cost the most. */
-    private static final int MAX_FACTOR = 48;
-
-    /** For messages of exceptions, decoders of text, and the reader's own array. */
-    private static final int MAX_CONSTANT = 32 << 10;
+    private static final ByteBufAllocator ALLOCATOR = UnpooledByteBufAllocator.DEFAULT;
 
     private final Random random = new Random(SEED);
     private final FrameCodec codec = new FrameCodec();
-    private final com.sun.management.ThreadMXBean threads =
-            (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
-    private int read;
-    private int refused;
+    private final Mutations frames = mutations(codec::decode);
 
     @Test
     void mutatedFramesAreReadOrRefused() {
-        byte[][] corpus = new byte[200][];
-        for (int i = 0; i < corpus.length; i++) {
-            ByteBuf wire = codec.encode(new RandomFrames(SEED + i).batch(), UnpooledByteBufAllocator.DEFAULT);
-            corpus[i] = ByteBufUtil.getBytes(wire);
-            wire.release();
-        }
-        for (int i = 0; i < INPUTS; i++) {
-            byte[] start = corpus[random.nextInt(corpus.length)];
-            check(i, i % 10 == 0 ? garbage() : mutated(start, corpus), codec::decode);
-        }
-        assertThat(read).as("inputs that were read").isGreaterThan(INPUTS / 10);
-        assertThat(refused).as("inputs that were refused").isGreaterThan(INPUTS / 10);
+        frames.inputs(25_000, 250_000).verify(corpus(source -> codec.encode(source.batch(), ALLOCATOR)));
     }
 
     @Test
     void mutatedCallSegmentsAreReadOrRefused() {
-        byte[][] corpus = new byte[50][];
-        for (int i = 0; i < corpus.length; i++) {
-            var messages = Stream.generate(new RandomFrames(SEED + i)::callMessage)
-                    .limit(3)
-                    .toList();
-            ByteBuf wire =
-                    codec.encode(List.of(new CallSegment(1, 2, 3, 4, messages)), UnpooledByteBufAllocator.DEFAULT);
-            corpus[i] = ByteBufUtil.getBytes(wire);
-            wire.release();
-        }
-        for (int i = 0; i < INPUTS / 10; i++) {
-            check(i, mutated(corpus[random.nextInt(corpus.length)], corpus), codec::decode);
-        }
-        assertThat(read).as("inputs that were read").isGreaterThan(INPUTS / 100);
-        assertThat(refused).as("inputs that were refused").isGreaterThan(INPUTS / 100);
+        frames.verify(corpus(this::segment));
+    }
+
+    @Test
+    void mutatedHellosAreReadOrRefused() {
+        mutations(HelloCodec::decode).verify(corpus(source -> HelloCodec.encode(source.hello(), ALLOCATOR)));
+    }
+
+    @Test
+    void mutatedFramesThatAreReadCanBeWrittenAgain() {
+        mutations(this::readAgain)
+                .overhead(1 << 20)
+                .verify(Stream.concat(
+                        corpus(source -> codec.encode(source.batch(), ALLOCATOR)), corpus(this::segment)));
+    }
+
+    @Test
+    void garbageIsReadOrRefused() {
+        Stream.generate(this::garbage)
+                .limit(TestScale.size(2_500, 25_000))
+                .map(Bytes::wrap)
+                .forEach(frames::reads);
     }
 
     @Test
@@ -83,8 +74,7 @@ class FrameFuzzTest {
         for (int i = 0; i < CallSegment.MAX_MESSAGES; i++) {
             calls.typed(5, WireBytes.part().raw(1, 0, 1, 'a' + i % 2, 0, 0, 0, 1, i));
         }
-        check(1, bytesOf(WireBytes.frame().typed(FrameType.CALL_SEGMENT, calls)), codec::decode);
-        assertThat(refused).isZero();
+        assertIsRead(WireBytes.frame().typed(FrameType.CALL_SEGMENT, calls));
     }
 
     @Test
@@ -99,24 +89,8 @@ class FrameFuzzTest {
             WireBytes run = WireBytes.part().origin().text("t").number(1).number(DisseminationFrame.MAX_PAYLOADS);
             run.block(payloads).raw(0, 0).block(headers);
 
-            check(1, bytesOf(WireBytes.frame().typed(FrameType.PUBLICATIONS, run)), codec::decode);
+            assertIsRead(WireBytes.frame().typed(FrameType.PUBLICATIONS, run));
         }
-        assertThat(refused).isZero();
-    }
-
-    @Test
-    void mutatedHellosAreReadOrRefused() {
-        byte[][] corpus = new byte[50][];
-        for (int i = 0; i < corpus.length; i++) {
-            ByteBuf wire = HelloCodec.encode(new RandomFrames(SEED + i).hello(), UnpooledByteBufAllocator.DEFAULT);
-            corpus[i] = ByteBufUtil.getBytes(wire);
-            wire.release();
-        }
-        for (int i = 0; i < INPUTS / 5; i++) {
-            check(i, mutated(corpus[random.nextInt(corpus.length)], corpus), HelloCodec::decode);
-        }
-        assertThat(read).as("inputs that were read").isGreaterThan(INPUTS / 100);
-        assertThat(refused).as("inputs that were refused").isGreaterThan(INPUTS / 100);
     }
 
     @Test
@@ -142,66 +116,57 @@ class FrameFuzzTest {
         for (int i = 0; i < 10_000; i++) {
             offers.typed(FrameType.STATE_OFFER, WireBytes.part().raw(1, 'a' + i % 2));
         }
-        check(1, bytesOf(WireBytes.frame().typed(FrameType.GOSSIP, rumors)), codec::decode);
-        check(2, bytesOf(WireBytes.frame().typed(FrameType.PUBLICATIONS, run)), codec::decode);
-        check(3, bytesOf(WireBytes.frame().typed(FrameType.STORE_DIGEST, origins)), codec::decode);
-        check(4, bytesOf(offers), codec::decode);
-        check(5, bytesOf(WireBytes.frame().typed(FrameType.METADATA, labels)), codec::decode);
-        assertThat(refused).isZero();
+        assertIsRead(WireBytes.frame().typed(FrameType.GOSSIP, rumors));
+        assertIsRead(WireBytes.frame().typed(FrameType.PUBLICATIONS, run));
+        assertIsRead(WireBytes.frame().typed(FrameType.STORE_DIGEST, origins));
+        assertIsRead(offers);
+        assertIsRead(WireBytes.frame().typed(FrameType.METADATA, labels));
     }
 
-    private static byte[] bytesOf(WireBytes wire) {
-        return ByteBufUtil.getBytes(wire.buffer());
+    private void assertIsRead(WireBytes wire) {
+        assertThat(frames.reads(take(wire.buffer()))).isTrue();
     }
 
-    private interface Reader {
-        Object read(ByteBuf wire);
+    private ByteBuf segment(RandomFrames source) {
+        var messages = Stream.generate(source::callMessage).limit(3).toList();
+        return codec.encode(List.of(new CallSegment(1, 2, 3, 4, messages)), ALLOCATOR);
     }
 
-    private void check(int index, byte[] input, Reader reader) {
-        ByteBuf wire = index % 2 == 0
-                ? Unpooled.wrappedBuffer(input)
-                : Unpooled.directBuffer(Math.max(1, input.length)).writeBytes(input);
-        try {
-            long limit = MAX_CONSTANT + (long) MAX_FACTOR * input.length;
-            // A second try, because the first one of its kind loads classes.
-            if (bytesTakenToRead(wire, reader) > limit) {
-                assertThat(bytesTakenToRead(wire, reader)).as("bytes taken").isLessThanOrEqualTo(limit);
-            }
-            if (wire.refCnt() != 1 || wire.readerIndex() != 0 || wire.writerIndex() != input.length) {
-                throw new AssertionError("the buffer was changed: " + wire);
-            }
-            if (index % 50 == 0) {
-                checkReadAgain(wire);
-            }
-        } catch (Throwable e) {
-            throw new AssertionError("seed " + SEED + ", input " + index + ": " + ByteBufUtil.hexDump(input), e);
-        }
+    private static Stream<Bytes> corpus(Function<RandomFrames, ByteBuf> encoder) {
+        return LongStream.range(SEED, SEED + 200).mapToObj(seed -> take(encoder.apply(new RandomFrames(seed))));
+    }
+
+    private static Bytes take(ByteBuf wire) {
+        Bytes bytes = Bytes.wrap(ByteBufUtil.getBytes(wire));
         wire.release();
+        return bytes;
     }
 
-    private long bytesTakenToRead(ByteBuf wire, Reader reader) {
-        long before = threads.getCurrentThreadAllocatedBytes();
-        try {
-            reader.read(wire);
-            read++;
-        } catch (MalformedFrameException e) {
-            refused++;
-        }
-        return threads.getCurrentThreadAllocatedBytes() - before;
+    private static Mutations mutations(Function<ByteBuf, Object> reader) {
+        return Mutations.of(input -> {
+            int length = input.length();
+            ByteBuf wire = length % 2 == 1 ? Unpooled.directBuffer(length) : Unpooled.buffer(length);
+            try {
+                return reader.apply(wire.writeBytes(input.asByteBuffer()));
+            } catch (MalformedFrameException e) {
+                assertThat(e.getMessage()).hasSizeBetween(5, 1000);
+                return null;
+            } finally {
+                assertThat(List.of(wire.refCnt(), wire.readerIndex(), wire.writerIndex()))
+                        .isEqualTo(List.of(1, 0, length));
+                wire.release();
+            }
+        });
     }
 
-    private void checkReadAgain(ByteBuf input) {
-        try {
-            List<Frame> frames = codec.decode(input).frames();
-            ByteBuf wire = codec.encode(frames, UnpooledByteBufAllocator.DEFAULT);
-            List<Frame> again = new FrameCodec().decode(wire).frames();
-            assertThat(again).isEqualTo(frames);
-            assertThat(HeaderWireTest.headersOf(again)).isEqualTo(HeaderWireTest.headersOf(frames));
-            wire.release();
-        } catch (MalformedFrameException e) {
-            assertThat(e).hasMessageMatching("(?s).{5,1000}");
-        }
+    private List<Frame> readAgain(ByteBuf input) {
+        List<Frame> read = codec.decode(input).frames();
+        ByteBuf wire =
+                Unpooled.wrappedBuffer(take(codec.encode(read, ALLOCATOR)).toArray());
+        List<Frame> again = new FrameCodec().decode(wire).frames();
+        assertThat(again).isEqualTo(read);
+        assertThat(HeaderWireTest.headersOf(again)).isEqualTo(HeaderWireTest.headersOf(read));
+        return again;
     }
 
     private byte[] garbage() {
@@ -212,38 +177,6 @@ class FrameFuzzTest {
             bytes[1] = (byte) (1 + random.nextInt(FrameType.STATE_CHUNK));
             bytes[2] = 0;
             bytes[3] = 0;
-        }
-        return bytes;
-    }
-
-    private byte[] mutated(byte[] start, byte[][] corpus) {
-        byte[] bytes = start.clone();
-        for (int i = random.nextInt(4); i >= 0; i--) {
-            bytes = bytes.length == 0 ? bytes : mutateOnce(bytes, corpus);
-        }
-        return bytes;
-    }
-
-    private byte[] mutateOnce(byte[] bytes, byte[][] corpus) {
-        int at = random.nextInt(random.nextBoolean() ? bytes.length : Math.min(bytes.length, 60));
-        switch (random.nextInt(7)) {
-            case 0 -> bytes[at] ^= (byte) (1 << random.nextInt(8));
-            case 1 -> bytes[at] = (byte) random.nextInt();
-            case 2 -> Arrays.fill(bytes, at, Math.min(bytes.length, at + 1 + random.nextInt(10)), (byte) 0xff);
-            case 3 -> bytes[at] += (byte) (random.nextBoolean() ? 1 : -1);
-            case 4 -> {
-                return Arrays.copyOf(bytes, at);
-            }
-            case 5 -> {
-                return Arrays.copyOf(bytes, bytes.length + random.nextInt(20));
-            }
-            default -> {
-                byte[] other = corpus[random.nextInt(corpus.length)];
-                int length = Math.min(Math.min(other.length, bytes.length) - Math.min(at, other.length), 40);
-                if (length > 0) {
-                    System.arraycopy(other, at, bytes, at, length);
-                }
-            }
         }
         return bytes;
     }

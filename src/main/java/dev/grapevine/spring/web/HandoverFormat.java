@@ -18,7 +18,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -73,7 +72,10 @@ final class HandoverFormat {
     static KeyResponder.Request decodeKeyRequest(byte[] bytes) {
         return read(List.of(bytes), in -> {
             String topic = in.readUTF();
-            Bytes payload = Objects.requireNonNull(payload(in), "The request has no payload");
+            Bytes payload = payload(in);
+            if (payload == null) {
+                throw new IOException("the request has no payload");
+            }
             List<KeyResponder.Sample> samples = new ArrayList<>();
             for (Bytes sample = payload(in); sample != null; sample = payload(in)) {
                 samples.add(new KeyResponder.Sample(sample, in.readUTF()));
@@ -151,7 +153,11 @@ final class HandoverFormat {
                         .add(new BufferCopy.Stream(publisher, priority, in.readLong(), time(in, now), time(in, now)));
             }
             for (int count = in.readInt(); count > 0; count--) {
-                copy.items().add(new BufferCopy.Item(in.readInt(), in.readLong(), time(in, now), payload(in)));
+                int stream = in.readInt();
+                if (stream < 0 || stream >= copy.streams().size()) {
+                    throw new IOException("unknown stream " + stream);
+                }
+                copy.items().add(new BufferCopy.Item(stream, in.readLong(), time(in, now), payload(in)));
             }
             return copy;
         });
@@ -161,8 +167,8 @@ final class HandoverFormat {
         try (DataInputStream in = new DataInputStream(new SequenceInputStream(Collections.enumeration(
                 chunks.stream().map(ByteArrayInputStream::new).toList())))) {
             return reader.read(in);
-        } catch (IOException truncated) {
-            throw new UncheckedIOException(truncated);
+        } catch (IOException malformed) {
+            throw new UncheckedIOException("Malformed handover of a browser stream: " + malformed, malformed);
         }
     }
 

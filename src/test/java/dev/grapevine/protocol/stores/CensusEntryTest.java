@@ -2,6 +2,7 @@ package dev.grapevine.protocol.stores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Mutations;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
@@ -52,5 +53,17 @@ class CensusEntryTest {
 
     private static Bytes hex(String digits) {
         return Bytes.wrap(HexFormat.of().parseHex(digits));
+    }
+
+    @Test
+    void mutatedEntriesAreReadOrIgnored() {
+        Origin member = new Origin(new MemberId(1, 2), 3);
+        CensusEntry entry = CensusEntry.running(member, true, new DirectoryId(4, 5));
+
+        Mutations.of(key -> CensusEntry.decode(key, entry.value())).verify(entry.key(), entry.noteKey());
+        Mutations.of(value -> CensusEntry.decode(entry.key(), value))
+                .verify(
+                        entry.value(),
+                        entry.replacedBy(member).withRetirement(6).value());
     }
 }

@@ -2,8 +2,10 @@ package dev.grapevine.runtime.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Mutations;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.lease.ScheduledRun;
 import dev.grapevine.lease.ScheduledRun.Status;
 import dev.grapevine.protocol.leases.Claim;
 import java.time.Instant;
@@ -54,5 +56,22 @@ class LeaseFormatTest {
 
     private static Instant at(long millis) {
         return Instant.ofEpochMilli(millis);
+    }
+
+    @Test
+    void mutatedClaimsAreReadOrIgnored() {
+        Mutations.of(Claim::decode).verify(new Claim(Claim.State.HELD, 1, 2, 3, 5, 4).encode());
+    }
+
+    /** A map counts any exception of its codec as a rejection. */
+    @Test
+    void mutatedTaskRecordsAreReadOrRejected() {
+        Instant time = Instant.ofEpochSecond(1_800_000_000);
+        TaskRecord run = new TaskRecord(time, time, time, "member", ScheduledRun.Status.RUNNING, 1, 2, 3);
+
+        Mutations.of(TaskRecord.CODEC::decode)
+                .rejectedBy(RuntimeException.class, "")
+                .overhead(64 << 10)
+                .verify(TaskRecord.CODEC.encode(run));
     }
 }

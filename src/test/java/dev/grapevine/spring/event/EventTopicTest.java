@@ -2,6 +2,7 @@ package dev.grapevine.spring.event;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Mutations;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.codec.Codecs;
@@ -266,5 +267,12 @@ class EventTopicTest {
         public Worker createWorker() {
             throw new UnsupportedOperationException();
         }
+    }
+
+    @Test
+    void mutatedEventsAreReadOrRejected() {
+        Mutations.of(EventFrame::decode)
+                .rejectedBy(IllegalArgumentException.class, "Malformed event")
+                .verify(new EventFrame("saved", Bytes.utf8("{}"), false, "a 1").encode());
     }
 }

@@ -6,6 +6,7 @@ import static dev.grapevine.spring.web.StreamEvent.Kind.RESET;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.LogLines;
+import dev.grapevine.Mutations;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
@@ -14,9 +15,14 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.topic.Priority;
+import java.io.ByteArrayOutputStream;
+import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -272,5 +278,32 @@ class FeedHandoverTest {
 
         assertThat(chunks).allMatch(chunk -> chunk.length <= 32 << 10);
         assertThat(HandoverFormat.decode(chunks, 77_000)).isEqualTo(at.apply(77_000));
+    }
+
+    @Test
+    void mutatedCopiesAndRequestsAreReadOrRejected() {
+        BufferCopy copy = new BufferCopy(
+                new ReplayBuffer.Lineage(List.of(7), 1),
+                2,
+                List.of(new BufferCopy.Stream(new Origin(new MemberId(1, 2), 3), Priority.NORMAL, 4, 5, 6)),
+                List.of(new BufferCopy.Item(0, 5, 7, Bytes.utf8("text")), new BufferCopy.Item(0, 9, 8, null)));
+        ByteArrayOutputStream chunks = new ByteArrayOutputStream();
+        HandoverFormat.encode(copy, 10).toIterable().forEach(chunks::writeBytes);
+
+        mutate(chunks.toByteArray(), bytes -> {
+            BufferCopy read = HandoverFormat.decode(List.of(bytes), 10);
+            return read.items().stream()
+                    .map(item -> read.streams().get(item.stream()))
+                    .toList(); // as a feed does
+        });
+        mutate(HandoverFormat.encode(new HandoverFormat.Request("t", Map.of(1L, 2L))), HandoverFormat::decodeRequest);
+        mutate(HexFormat.of().parseHex("0001740000000170000000017300016bffffffff"), HandoverFormat::decodeKeyRequest);
+    }
+
+    private static void mutate(byte[] valid, Function<byte[], Object> parser) {
+        Mutations.of(bytes -> parser.apply(bytes.toArray()))
+                .rejectedBy(UncheckedIOException.class, "Malformed handover")
+                .overhead(512 << 10) // readUTF allocates by a 16-bit length
+                .verify(Bytes.wrap(valid));
     }
 }

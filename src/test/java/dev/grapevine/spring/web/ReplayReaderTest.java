@@ -2,16 +2,20 @@ package dev.grapevine.spring.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Mutations;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.ReplayStart;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.zip.CRC32;
 import org.junit.jupiter.api.Test;
 
 /** The decisions about departed publishers, which depend on time. */
@@ -128,5 +132,34 @@ class ReplayReaderTest {
         }
 
         assertThat(afterHealing).containsExactly(List.of(), List.of(ResetReason.PUBLISHER_LOST), List.of(), List.of());
+    }
+
+    @Test
+    void mutatedCursorsWithAValidChecksumResumeOrAreUnreadable() {
+        receive(1, START);
+        receive(2, START);
+        byte[] scope = {};
+        Cursor valid = new Cursor(LEFT);
+        valid.witnessed = List.of(Cursor.fingerprint(SELF));
+        valid.at(KEY).sequence = 1;
+        valid.at(KEY + 1).departedAt = START;
+        byte[] encoded = Base64.getUrlDecoder().decode(valid.encode(scope));
+
+        Mutations.of(body -> {
+                    CRC32 crc = new CRC32();
+                    crc.update(body.toArray());
+                    ByteBuffer sealed = ByteBuffer.allocate(body.length() + 4)
+                            .put(body.toArray())
+                            .putInt((int) crc.getValue());
+                    Cursor cursor = Cursor.decode(Base64.getUrlEncoder().encodeToString(sealed.array()), scope);
+                    if (cursor != null) {
+                        ReplayReader<String> reader = ReplayReader.resume(buffer, null, cursor, LEFT);
+                        assertThat(read(reader, LEFT)).doesNotHaveDuplicates();
+                        assertThat(Cursor.decode(reader.cursor().encode(scope), scope))
+                                .isNotNull();
+                    }
+                    return cursor;
+                })
+                .verify(Bytes.wrap(encoded).slice(0, encoded.length - 4));
     }
 }

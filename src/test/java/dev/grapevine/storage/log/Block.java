@@ -1,5 +1,7 @@
 package dev.grapevine.storage.log;
 
+import dev.grapevine.bytes.Bytes;
+import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -41,6 +43,20 @@ record Block(int from, int to) {
                 .putLong(offset)
                 .put(block.array(), 0, 16);
         return block.putInt(checksum(covered.array())).put(payload).array();
+    }
+
+    Bytes payload(byte[] file) {
+        return Bytes.wrap(file).slice(from + HEADER, to - from - HEADER);
+    }
+
+    /** Returns the file with another payload in this block, and valid checksums. */
+    byte[] replace(String name, byte[] file, Bytes payload) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        for (Block block : all(file)) {
+            out.writeBytes(
+                    encode(name, out.size(), out.size(), (equals(block) ? payload : block.payload(file)).toArray()));
+        }
+        return out.toByteArray();
     }
 
     private static int checksum(byte[] bytes) {

@@ -1,9 +1,14 @@
 package dev.grapevine.storage.log;
 
 import static dev.grapevine.storage.log.History.BATCHES;
+import static java.util.Comparator.comparingInt;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Mutations;
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.storage.StorageException;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Tag;
@@ -128,5 +133,41 @@ class DamagedSnapshotTest {
         history.play(BATCHES.subList(4, 7), writer);
         assertThat(new Start(disk.copy()).content()).isEqualTo(history.content());
         forEveryPrefixAndFlippedBit(disk.named(".snapshot").get(0), history::assertOnlyHoles);
+    }
+
+    @Test
+    void mutatedRecordsWithValidChecksumsAreLoadedOrReported() {
+        history.play(BATCHES.subList(0, 2), writer);
+        writer.snapshot(history.state());
+        history.play(BATCHES.subList(2, BATCHES.size()), writer);
+
+        for (String name :
+                List.of(disk.named(".snapshot").get(0), disk.named(".log").get(1))) {
+            byte[] file = disk.get(name);
+            List<Block> blocks = Block.all(file).stream()
+                    .filter(block -> block.payload(file).length() > 0)
+                    .toList();
+            Mutations.of(payload -> {
+                        Block original = Collections.max(
+                                blocks, comparingInt(block -> commonPrefix(block.payload(file), payload)));
+                        return loads(disk.copy().put(name, original.replace(name, file, payload))) ? payload : null;
+                    })
+                    .rejectedBy(StorageException.class, "Cannot load /data/" + name)
+                    .overhead(1 << 20)
+                    .inputs(500, 20_000)
+                    .verify(blocks.stream().map(block -> block.payload(file)));
+        }
+    }
+
+    /** Whatever was loaded must give an intact snapshot. */
+    private static boolean loads(MemoryDisk mutated) {
+        Start loaded = new Start(mutated);
+        loaded.snapshot(loaded.stores);
+        assertThat(new Start(mutated).reports).isEmpty();
+        return loaded.reports.isEmpty();
+    }
+
+    private static int commonPrefix(Bytes one, Bytes other) {
+        return one.equals(other) ? Integer.MAX_VALUE : Arrays.mismatch(one.toArray(), other.toArray());
     }
 }

@@ -2,6 +2,7 @@ package dev.grapevine.protocol.stores.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Mutations;
 import dev.grapevine.clock.Dot;
 import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.crdt.DotMap;
@@ -68,5 +69,11 @@ class HorizonTableTest {
 
         assertThat(HexFormat.of().formatHex(horizon.toBytes().toArray()))
                 .isEqualTo("0101" + "000000000000000a00000002" + "b4a0ed100ac3eff4" + "0000000000000007");
+    }
+
+    @Test
+    void mutatedHorizonsAreReadOrIgnored() {
+        Mutations.of(Horizon::writer).verify(Horizon.key(new Origin(new MemberId(1, 2), 3)));
+        Mutations.of(Horizon::read).verify(new Horizon(new HybridTimestamp(1, 2), true, Map.of(3L, 4L)).toBytes());
     }
 }
