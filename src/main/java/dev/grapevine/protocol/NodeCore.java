@@ -596,7 +596,12 @@ public final class NodeCore {
         overlay.linkUp(up.peer(), up.dialled(), now, out);
         links.linkUp(up.peer());
         relays.updateZone(peer);
+        Long hiddenSince = swim.status(peer) == null || !joins.isShown(peer) ? starts().hiddenSince(peer, now) : null;
         swim.linkUp(up.peer(), up.dialled() != null, now, fromSwim(now));
+        if (hiddenSince != null) {
+            swim.metLate(peer, hiddenSince, now, fromSwim(now));
+            tailLoss.refuted(now.nanos()); // equally a sign that a partition has healed
+        }
         if (swim.status(peer) == MemberStatus.LEFT) {
             overlay.departing(peer, out);
         }

@@ -3,7 +3,6 @@ package dev.grapevine.simulation;
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.NodeSettings;
-import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.storage.SyncPolicy;
 import dev.grapevine.transport.LinkLimits;
 import java.time.Duration;

@@ -21,6 +21,9 @@ final class RumorHandler {
     /** How long a member may be unreachable before it is suspected here. In a large cluster that takes a minute. */
     private static final long UNNOTICED_NANOS = 300_000_000_000L;
 
+    /** The time that two sides take to exchange their tombstones when they first meet. */
+    private static final long MERGE_NANOS = 30_000_000_000L;
+
     private final LocalMember self;
     private final MemberTable table;
     private final GossipSender sender;
@@ -28,6 +31,7 @@ final class RumorHandler {
     private final SuspicionTracker suspicions;
     private final Prober prober;
     private final MetadataSync metadata;
+    private @Nullable Long metLateAt;
 
     RumorHandler(
             LocalMember self,
@@ -113,14 +117,23 @@ final class RumorHandler {
             return;
         }
         peer.absentSince = MemberRecord.NOT_ABSENT;
-        List<MemberRumor> ended = table.tombstonesSince(since - UNNOTICED_NANOS).stream()
-                .filter(tomb -> tomb.origin.epoch() > peer.origin.epoch())
+        sendTombstones(peer.origin, since - UNNOTICED_NANOS, peer.origin.epoch(), step);
+    }
+
+    void metLate(Origin peer, long startedAt, Step step) {
+        metLateAt = step.now();
+        sendTombstones(peer, startedAt, Long.MIN_VALUE, step);
+    }
+
+    private void sendTombstones(Origin peer, long since, long afterEpoch, Step step) {
+        List<MemberRumor> ended = table.tombstonesSince(since).stream()
+                .filter(tomb -> tomb.origin.epoch() > afterEpoch)
                 .sorted(Comparator.comparingLong(tomb -> -tomb.origin.epoch()))
                 .limit(TableSync.MAX_TOMBSTONES)
                 .flatMap(tomb -> tomb.claims().stream())
                 .toList();
         if (!ended.isEmpty()) {
-            sender.send(peer.origin, new MembershipFrame.Sync(ended), step);
+            sender.send(peer, new MembershipFrame.Sync(ended), step);
         }
     }
 
@@ -197,14 +210,15 @@ final class RumorHandler {
 
     /**
      * Records that an unknown origin has ended, which affects no other epoch of its id. If it started after this member,
-     * it may have published for it, and for others that were cut off with it.
+     * or ran on a side that this one has just met, it may have published for it and for others that were cut off.
      */
     private void addTombstone(MemberRumor claim, Origin from, Step step) {
         Origin subject = claim.subject();
         MemberRecord present = table.presentOf(subject);
         boolean isDisproved =
                 present != null && present.origin.epoch() < subject.epoch() && suspicions.isDirectlyReachable(present);
-        if (subject.epoch() > self.origin.epoch() && !isDisproved) {
+        boolean isMerging = metLateAt != null && step.now() - metLateAt < MERGE_NANOS;
+        if ((isMerging || subject.epoch() > self.origin.epoch()) && !isDisproved) {
             if (view.addTombstone(claim, from, step)) {
                 step.emit(new Effect.MemberMissed(subject));
                 sender.spread(claim);

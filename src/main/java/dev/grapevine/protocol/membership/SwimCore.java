@@ -335,6 +335,11 @@ public final class SwimCore {
         sender.flush(step);
     }
 
+    /** Exchanges tombstones with a linked peer that a partition has hidden since it started, at the given time. */
+    public void metLate(Origin peer, long startedAt, Time now, Effects out) {
+        rumorHandler.metLate(peer, startedAt, beginStep(now, out));
+    }
+
     /**
      * Handles a lost link. Unless this node closed it, an indirect probe of the peer starts immediately.
      *

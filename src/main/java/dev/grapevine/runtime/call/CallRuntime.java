@@ -15,7 +15,6 @@ import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.Service;
 import dev.grapevine.runtime.Environment;
-import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.InFlightCalls;

@@ -1,9 +1,5 @@
 package dev.grapevine.runtime.lease;
 
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashSet;
-
 import dev.grapevine.lease.LeaseUnavailableException;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.membership.Member;
@@ -12,12 +8,14 @@ import dev.grapevine.protocol.leases.LeaseTerms.Quorum;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.replicated.Replicas;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -236,9 +234,10 @@ public final class LeaseRuntime {
     public void stop() {
         resigned.tryEmitEmpty();
         abort();
-        new ArrayList<>(requests).stream()
-                .filter(request -> !request.wasGranted())
-                .forEach(request -> request.refuse(unavailable(request, STOPPING)));
+        new ArrayList<>(requests)
+                .stream()
+                        .filter(request -> !request.wasGranted())
+                        .forEach(request -> request.refuse(unavailable(request, STOPPING)));
         if (!requests.isEmpty()) {
             log.warn(
                     "{}: stopped with {} leases whose work has not ended; they expire after their lease time",

@@ -1,7 +1,5 @@
 package dev.grapevine.spring.web;
 
-import java.util.concurrent.atomic.AtomicInteger;
-
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Origin;
@@ -22,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;

@@ -91,6 +91,13 @@ public final class StartOrderResolver {
         return report == null ? null : report.startedAt;
     }
 
+    /** Returns the start of a new peer if both have run for longer than a join takes, and otherwise null. */
+    public @Nullable Long hiddenSince(Origin peer, Time now) {
+        Long start = startOf(peer);
+        long shared = Math.min(ownUptime(now), millisSince(start, now));
+        return shared > Limits.FIRST_LINKS_NANOS / 1_000_000 ? start : null;
+    }
+
     public void meet(Origin member, long now) {
         if (neighbours.isJoining(now)) {
             firstPeers.putIfAbsent(member, now);
