@@ -70,6 +70,8 @@
     <!-- Without C2, which occupies a second core and does not pay off in short tests. -->
     <test.jvm.light>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MarkSweepDeadRatio=0</test.jvm.light>
     <test.jvm.tier>${test.jvm.light}</test.jvm.tier>
+    <!-- Added for the simulations. C2 pays for its own CPU time only in runs of more than a few minutes. -->
+    <test.jvm.simulations/>
     <test.jvm>-Xmx1g ${test.jvm.light} --enable-native-access=ALL-UNNAMED</test.jvm>
 
     <!-- The oldest supported version, which also manages Reactor, Netty, RSocket, Jackson and Micrometer. See also the profile newest-spring. -->
@@ -630,6 +632,7 @@
             <id>default-test</id>
             <configuration>
               <forkCount>2</forkCount>
+              <argLine>@{jacoco.agent} ${test.jvm} ${test.jvm.simulations}</argLine>
               <groups>(${grapevine.tier}) &amp; !real-time</groups>
               <excludes>${grapevine.special-tests}</excludes>
             </configuration>
@@ -1114,6 +1117,7 @@
       <properties>
         <!-- From JDK 24 on with C2 and G1, as in production, so that the two JDKs test both ways. -->
         <test.jvm.tier/>
+        <test.jvm.simulations>-XX:TieredStopAtLevel=4</test.jvm.simulations>
         <grapevine.tier>any() | none()</grapevine.tier>
         <grapevine.excluded-tags/>
         <grapevine.full>true</grapevine.full>
@@ -1134,6 +1138,7 @@
         <grapevine.tier>any() | none()</grapevine.tier>
         <grapevine.excluded-tags/>
         <grapevine.full>true</grapevine.full>
+        <test.jvm.simulations>-XX:TieredStopAtLevel=4</test.jvm.simulations>
         <grapevine.real-time.phase>none</grapevine.real-time.phase>
         <grapevine.brief>false</grapevine.brief>
       </properties>

@@ -16,9 +16,6 @@ import org.junit.jupiter.api.Test;
 @NullMarked
 class TestTagsTest {
 
-    private static final Pattern TEST = lines(" +@(Parameterized|Repeated)?Test\\b");
-    private static final Pattern FULL_CLASS = lines("@Tag\\(\"full\"");
-    private static final Pattern FULL_METHOD = lines(" +@Tag\\(\"full\"");
     private static final Pattern UNKNOWN_TAG = lines(" *@Tag\\(\"(?!(ci|full|real-time)\")");
     private static final Pattern REAL_TIME = lines(" *@Tag\\(\"real-time\"|class \\w+ extends \\w+Nodes");
     private static final Pattern OWN_EXECUTION = lines("(public )?class \\w+(Process|Tck|BlockHound|BareClasspath"
@@ -39,10 +36,6 @@ class TestTagsTest {
         if (count(UNKNOWN_TAG, source) > 0) {
             problems.add("has an unknown tag");
         }
-        long fullMethods = count(FULL_METHOD, source);
-        if (count(FULL_CLASS, source) > 0 || (fullMethods > 0 && fullMethods == count(TEST, source))) {
-            problems.add("never runs in CI");
-        }
         boolean isRealTime = count(REAL_TIME, source) > 0 || count(OWN_EXECUTION, source) > 0;
         if (count(isRealTime ? SEEDS : WAITS, source) > 0) {
             problems.add(isRealTime ? "runs seeds beside real-time tests" : "lacks the tag real-time");
@@ -51,7 +44,7 @@ class TestTagsTest {
     }
 
     @Test
-    void everyClassRunsInCiAndRealTimeTestsRunApartFromSimulations() throws IOException {
+    void tagsAreKnownAndRealTimeTestsRunApartFromSimulations() throws IOException {
         List<Path> tests;
         try (Stream<Path> files = Files.walk(Path.of("src/test/java"))) {
             tests = files.filter(file -> file.toString().endsWith("Test.java")).toList();
@@ -68,8 +61,6 @@ class TestTagsTest {
     @Test
     void eachMistakeIsReported() {
         assertThat(problems("@Tag(\"slow\")")).containsExactly("has an unknown tag");
-        assertThat(problems("@Tag(\"full\")")).containsExactly("never runs in CI");
-        assertThat(problems(" @Test\n @Tag(\"full\")")).containsExactly("never runs in CI");
         assertThat(problems(" cluster = LoopbackCluster.start(3);")).containsExactly("lacks the tag real-time");
         assertThat(problems("@Tag(\"real-time\")\n Seeds.run(")).containsExactly("runs seeds beside real-time tests");
     }

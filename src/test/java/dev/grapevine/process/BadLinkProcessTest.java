@@ -7,10 +7,12 @@ import dev.grapevine.TestScale;
 import dev.grapevine.simulation.IsolationChecker;
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The kernel impairs one member's link. The limits allow for a busy machine; the simulation checks the exact ones. */
 @NullMarked
+@Tag("full")
 class BadLinkProcessTest {
 
     private static final Duration CATCH_UP = Duration.ofSeconds(40);

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Bursts between real processes with a limited heap. */
+@Tag("full")
 class BurstProcessTest {
 
     private static final String CLASS_PATH = System.getProperty("java.class.path");
@@ -33,19 +34,16 @@ class BurstProcessTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"handle 1000000 100 0", "local-handle 1000000 100 0", "deliveries 100000 100 100"})
-    @Tag("full")
     void soDoTheOtherWaysToSubscribe(String burst) throws Exception {
         assertArrivesWhole(512, burst);
     }
 
     @Test
-    @Tag("full")
     void tenTimesTheHeapPassesThroughASlowSubscriberWithBackpressure() throws Exception {
         assertArrivesWhole(128, "backpressure 131072 10240 100");
     }
 
     @Test
-    @Tag("full")
     void tenThousandStuckSubscribersTakeBoundedMemoryAndCostAHealthyOneNothing() throws Exception {
         assertArrivesWhole(128, "besideStuck 200000 1024 0");
     }

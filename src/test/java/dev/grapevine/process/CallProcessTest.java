@@ -32,6 +32,7 @@ import reactor.core.publisher.Mono;
 
 /** Requests and jobs between real processes with default settings. */
 @Timeout(240)
+@Tag("full")
 class CallProcessTest {
 
     private static final Duration SETTLED = Duration.ofSeconds(60);
@@ -56,7 +57,6 @@ class CallProcessTest {
     }
 
     @Test
-    @Tag("full")
     void aRollingRestartUnderLoadFailsNoRequestAndRepeatsNoJob() throws Exception {
         startUnderLoad();
         for (int place = 0; place < SERVERS; place++) {

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Members of this version and of the latest release compete for the same locks. */
 @NullMarked
 @Timeout(300)
+@Tag("full")
 class MixedLocksProcessTest {
 
     private static final Duration DEADLINE = Duration.ofMinutes(1);
@@ -57,7 +58,6 @@ class MixedLocksProcessTest {
     }
 
     @Test
-    @Tag("full")
     void aReleasedMemberThatJoinsLaterGetsNoneOfThousandsOfLocksUntilTheirHolderCrashes() throws Exception {
         String released = RollingUpgradeProcessTest.releasedClassPath();
         MemberProcess holder = launch(0, CURRENT);

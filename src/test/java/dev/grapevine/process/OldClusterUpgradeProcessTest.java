@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Upgrades an old cluster of the latest release, whose members keep their directories. */
 @NullMarked
 @Timeout(240)
+@Tag("full")
 class OldClusterUpgradeProcessTest {
 
     private static final Duration DEADLINE = Duration.ofSeconds(60);
@@ -57,7 +58,6 @@ class OldClusterUpgradeProcessTest {
     }
 
     @Test
-    @Tag("full")
     void anUpgradedClusterCostsAtMostTwiceAsMuchAsANewOneAndCanBeRolledBack() throws Exception {
         String released = RollingUpgradeProcessTest.releasedClassPath();
         start(CURRENT, "new", 0);

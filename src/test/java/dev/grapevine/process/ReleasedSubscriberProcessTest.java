@@ -12,12 +12,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import reactor.core.publisher.Flux;
 
 /** A member of the latest release mutes and resumes a stream that this version publishes. */
 @Timeout(120)
+@Tag("full")
 class ReleasedSubscriberProcessTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

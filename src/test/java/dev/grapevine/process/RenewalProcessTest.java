@@ -15,12 +15,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Processes that publish and write all the time, while files with their certificates are exchanged. */
 @Timeout(240)
+@Tag("full")
 class RenewalProcessTest {
 
     private static final Duration SETTLED = Duration.ofSeconds(60);

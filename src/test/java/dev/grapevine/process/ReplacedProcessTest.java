@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * one reports ready, and nobody waits for its end. Every entry is there afterwards, and every write that was completed meanwhile.
  */
 @Timeout(300)
+@Tag("full")
 class ReplacedProcessTest {
 
     private static final int ENTRIES = TestScale.size(20_000, 200_000);

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Who comes back as what, with processes of their own at default settings. */
 @Timeout(180)
+@Tag("full")
 class ReturnProcessTest {
 
     private static final Map<String, String> ONE_ID = Map.of(MemberMain.ID, "7");
@@ -26,7 +27,6 @@ class ReturnProcessTest {
     }
 
     @Test
-    @Tag("full")
     void ofTwoProcessesWithOneIdTheOneThatStartedLaterStaysAndTheOtherIsToldThatItsPlaceIsTaken() throws Exception {
         List<String> addresses = ProcessCluster.freeAddresses(5);
         for (int i = 0; i < 3; i++) {

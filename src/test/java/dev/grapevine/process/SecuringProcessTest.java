@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Processes that publish and write all the time, and are replaced one by one until all have TLS, and back. */
 @Timeout(240)
+@Tag("full")
 class SecuringProcessTest {
 
     private static final Duration SETTLED = Duration.ofSeconds(60);
@@ -42,7 +43,6 @@ class SecuringProcessTest {
     }
 
     @Test
-    @Tag("full")
     void aClusterIsSwitchedToTlsByTwoRollingRestartsAndBackByTwoMore() throws Exception {
         X509Bundle authority = Certificates.authority("rolling");
         X509Bundle own = Certificates.signed(authority, "rolling");

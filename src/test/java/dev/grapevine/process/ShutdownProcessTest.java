@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Timeout;
 /** Shutdowns on default settings, of a plain Java and a Spring Boot member at the same time, each with its own peer. */
 @NullMarked
 @Timeout(300)
+@Tag("full")
 class ShutdownProcessTest {
 
     private record Pair(MemberProcess member, MemberProcess peer, String seed) {}
@@ -66,7 +67,6 @@ class ShutdownProcessTest {
     }
 
     @Test
-    @Tag("full")
     void aKill10SecondsAfterSigtermLosesNoWriteMessageOrJob() throws Exception {
         List<Pair> pairs = startWithStuckHandlers();
         for (Pair pair : pairs) {

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Fills a JVM up to the default budget, and compares the estimated size of the state with the heap in use. */
+@Tag("full")
 class StateBudgetProcessTest {
 
     @TempDir
@@ -22,7 +23,6 @@ class StateBudgetProcessTest {
 
     @ParameterizedTest
     @EnumSource(Shape.class)
-    @Tag("full")
     void writesAreRefusedBeforeTheHeapRunsOut(Shape shape) throws Exception {
         fill(shape, "-XX:+UseG1GC");
     }

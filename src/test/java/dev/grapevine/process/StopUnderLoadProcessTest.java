@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Timeout;
  * <p>{@code -Dgrapevine.process.stop=60 -Dgrapevine.process.members=8} for a minute among eight.
  */
 @Timeout(400)
+@Tag("full")
 class StopUnderLoadProcessTest {
 
     private static final int MEMBERS = Integer.getInteger("grapevine.process.members", 4);

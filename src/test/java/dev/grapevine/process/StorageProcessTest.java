@@ -30,6 +30,7 @@ import reactor.test.StepVerifier;
 
 /** A node with storage in this JVM, beside other processes. */
 @Timeout(240)
+@Tag("full")
 class StorageProcessTest {
 
     private final ProcessCluster cluster = new ProcessCluster();
@@ -56,7 +57,6 @@ class StorageProcessTest {
     }
 
     @Test
-    @Tag("full")
     void anotherProcessIsRefusedEvenAfterARefusalInAnotherClassLoader() throws Exception {
         node().bind().block(PATIENCE);
         List<URL> classPath = new ArrayList<>();
@@ -77,7 +77,6 @@ class StorageProcessTest {
     }
 
     @Test
-    @Tag("full")
     void theNextWriteTakesBackALockThatACopyInsideTheJvmHasReleased() throws IOException {
         Platform.assumeUnixFiles();
         Grapevine node = startAlways();
@@ -100,7 +99,6 @@ class StorageProcessTest {
     }
 
     @Test
-    @Tag("full")
     void aMemberWithStorageKeepsTheWritesOfAReleasedMemberAndRestoresThemToItsSuccessor() throws Exception {
         MemberProcess released = launchReleased("released");
         released.say(StoredMember.FILL + 400);
