@@ -50,7 +50,7 @@ jobs:
           path: '**/surefire-reports'
 
   ci:
-    name: All checks and test classes
+    name: All checks and the second tier
     if: github.event_name != 'schedule'
     runs-on: ubuntu-latest
     timeout-minutes: 60
@@ -104,7 +104,10 @@ jobs:
       - name: Install promtool and PostgreSQL
         run: sudo apt-get update -qq && sudo apt-get install -y -qq prometheus postgresql
       - name: Library
-        run: mvn -B -ntp -P${{ matrix.profiles }} -Dgrapevine.released.required=true verify
+        # Each run and JDK has its own range of seeds for the swarm test.
+        run: >-
+          mvn -B -ntp -P${{ matrix.profiles }} -Dgrapevine.released.required=true
+          -Dgrapevine.swarm.firstSeed=${{ github.run_number }}${{ matrix.java }}0000 verify
       - name: Samples
         run: mvn -B -ntp -f samples -Dquick -Pfull verify
       - uses: actions/upload-artifact@v5

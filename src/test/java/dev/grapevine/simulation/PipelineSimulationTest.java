@@ -46,10 +46,6 @@ class PipelineSimulationTest {
         happened.inAtLeast(0.5, "messages were repaired");
     }
 
-    static SimulatedCluster run(long seed) {
-        return run(seed, new EnumMap<>(ProtocolEvent.class));
-    }
-
     private static SimulatedCluster run(long seed, Map<ProtocolEvent, Long> noted) {
         boolean isLong = seed % 4 == 1;
         Duration length = isLong ? LONG : LENGTH;

@@ -28,9 +28,14 @@ public final class Seeds {
 
     /** Only the seed of {@code -Dgrapevine.simulation.seed}, if there is one. */
     public static void run(String test, int count, LongConsumer run) {
+        run(test, 1, TestScale.seeds(MAX_REDUCED_SEEDS, count), run);
+    }
+
+    /** As above, for a range of seeds that is not reduced. */
+    public static void run(String test, long from, int count, LongConsumer run) {
         Long only = Long.getLong("grapevine.simulation.seed");
-        long first = only == null ? 1 : only;
-        long end = only == null ? first + TestScale.seeds(MAX_REDUCED_SEEDS, count) : first + 1;
+        long first = only == null ? from : only;
+        long end = only == null ? first + count : first + 1;
         AtomicLong next = new AtomicLong(first);
         List<Throwable> failures = Collections.synchronizedList(new ArrayList<>());
         ExecutorService threads = Executors.newFixedThreadPool(THREADS);

@@ -1,0 +1,44 @@
+package dev.grapevine.swarm;
+
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** A fault that hits some hosts at a time and lasts for a duration, both in milliseconds. */
+record Fault(Kind kind, long at, long duration, List<Integer> hosts) {
+
+    enum Kind {
+        /** Replaces the hosts' instances one by one, beside one more instance. The duration is unused. */
+        DEPLOY,
+        /** Runs one more instance. The hosts are unused. */
+        SCALE_OUT,
+        /** This kind and the next five start new instances after the duration. */
+        STOP,
+        /** Spring's order: the instance leaves, finishes its HTTP requests, and stops. */
+        LEAVE_AND_STOP,
+        /** The kill follows after a tenth of the duration. */
+        STOP_AND_KILL,
+        KILL,
+        POWER_CUT,
+        LOSE_DISK,
+        FULL_DISK,
+        PAUSE,
+        /** This kind and the next two separate the hosts from all others. */
+        PARTITION,
+        ONE_WAY,
+        REJECT,
+        /** This kind and the next separate only the first host from the next one. */
+        PARTITION_PAIR,
+        REJECT_PAIR,
+        THIN_LINK,
+        LOSSY_LINK,
+        FORGET_CONNECTIONS,
+        /** Drops, duplicates and reorders frames everywhere, as full outboxes and replaced connections do. */
+        UNRELIABLE_FRAMES
+    }
+
+    @Override
+    public String toString() {
+        String list = hosts.stream().map(String::valueOf).collect(Collectors.joining(", "));
+        return ".fault(" + kind + ", " + at + ", " + duration + ", " + list + ")";
+    }
+}

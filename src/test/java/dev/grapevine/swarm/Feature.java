@@ -1,0 +1,27 @@
+package dev.grapevine.swarm;
+
+/** What the application of a {@link Plan} uses, and the settings that differ from the defaults. */
+enum Feature {
+    TOPICS,
+    BACKPRESSURE,
+    MAPS,
+    TTL,
+    REQUESTS,
+    JOBS,
+    LEASES,
+    LARGE_PAYLOADS,
+    /** Also selects {@code majority()} for leases, and adds confirmed writes to maps. */
+    EXPECTED_MEMBERS,
+    ONE_SEED,
+    ZONES,
+    STORAGE,
+    /** With {@link #STORAGE}. */
+    SYNC_ALWAYS,
+    /** With {@link #STORAGE}: the first member loads the state that many restarts have left. */
+    OLD_CLUSTER,
+    /** Partial-view mode begins at six members. */
+    LOW_MAX_PEERS,
+    /** Members keep their ids when they restart. */
+    STABLE_IDS,
+    CLOCK_SKEW
+}

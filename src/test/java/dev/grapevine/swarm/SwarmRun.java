@@ -1,0 +1,177 @@
+package dev.grapevine.swarm;
+
+import static dev.grapevine.swarm.Feature.BACKPRESSURE;
+import static dev.grapevine.swarm.Feature.CLOCK_SKEW;
+import static dev.grapevine.swarm.Feature.EXPECTED_MEMBERS;
+import static dev.grapevine.swarm.Feature.JOBS;
+import static dev.grapevine.swarm.Feature.LEASES;
+import static dev.grapevine.swarm.Feature.LOW_MAX_PEERS;
+import static dev.grapevine.swarm.Feature.MAPS;
+import static dev.grapevine.swarm.Feature.OLD_CLUSTER;
+import static dev.grapevine.swarm.Feature.ONE_SEED;
+import static dev.grapevine.swarm.Feature.REQUESTS;
+import static dev.grapevine.swarm.Feature.STORAGE;
+import static dev.grapevine.swarm.Feature.SYNC_ALWAYS;
+import static dev.grapevine.swarm.Feature.TOPICS;
+import static dev.grapevine.swarm.Feature.TTL;
+import static dev.grapevine.swarm.Feature.ZONES;
+
+import dev.grapevine.protocol.NodeSettings;
+import dev.grapevine.simulation.SimulatedCluster;
+import dev.grapevine.simulation.SimulatedClusterBuilder;
+import dev.grapevine.simulation.SimulationFailure;
+import dev.grapevine.simulation.SimulationRandom;
+import dev.grapevine.storage.SyncPolicy;
+import dev.grapevine.storage.log.PastWriters;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+
+/** Executes one plan: load under faults, silence, an audit, load on the healed cluster, and another audit. */
+final class SwarmRun {
+
+    /** How long before a fault a burst begins, so that calls are in flight when it hits. */
+    private static final long BURST_LEAD = 10;
+
+    final Plan plan;
+    final SimulatedCluster cluster;
+    final Timeline timeline;
+    final Audit audit = new Audit();
+    final MembershipWorkload membership;
+
+    private final List<Workload> workloads = new ArrayList<>();
+    private final Sinks.Many<Long> bursts = Sinks.many().multicast().directBestEffort();
+    private boolean isLoaded = true;
+
+    SwarmRun(Plan plan) {
+        this.plan = plan;
+        cluster = startCluster();
+        timeline = new Timeline(cluster);
+        membership = new MembershipWorkload(this);
+        workloads.add(membership);
+        use(plan.has(TOPICS) || plan.has(BACKPRESSURE), TopicWorkload::new);
+        use(plan.has(MAPS), MapWorkload::new);
+        use(plan.has(TTL), ExpiryWorkload::new);
+        use(plan.has(REQUESTS), RequestWorkload::new);
+        use(plan.has(JOBS), JobWorkload::new);
+        use(plan.has(LEASES), LeaseWorkload::new);
+    }
+
+    private void use(boolean isUsed, Function<SwarmRun, Workload> workload) {
+        if (isUsed) {
+            workloads.add(workload.apply(this));
+        }
+    }
+
+    private SimulatedCluster startCluster() {
+        SimulatedClusterBuilder builder = SimulatedCluster.builder()
+                .members(plan.members() + 1)
+                .seed(plan.seed())
+                .seedMembers(seedMembers())
+                .latency(Duration.ofMillis(1), Duration.ofMillis(2))
+                .clockSkew(Duration.ofMillis(clockSkew()));
+        if (plan.has(EXPECTED_MEMBERS)) {
+            builder.expectedMembers(plan.members());
+        }
+        if (plan.has(ZONES)) {
+            builder.zones("a", "b");
+        }
+        if (plan.has(STORAGE)) {
+            builder.storage(plan.has(SYNC_ALWAYS) ? SyncPolicy.ALWAYS : SyncPolicy.EVERY_SECOND);
+        }
+        if (plan.has(BACKPRESSURE)) {
+            builder.backlogBytes(TopicWorkload.BACKLOG_BYTES);
+        }
+        if (plan.has(LOW_MAX_PEERS)) {
+            builder.settings(NodeSettings.defaults()
+                    .withOverlay(overlay -> overlay.withMaxPeers(4).withViews(views -> views.withViews(4, 12))));
+        }
+        SimulatedCluster started = builder.start();
+        started.crash(plan.members()); // the spare host, which must exist so that partitions include it
+        if (plan.has(STORAGE) && plan.has(OLD_CLUSTER)) {
+            started.crash(0);
+            // Stores prune their past writers at 8,192.
+            started.disk(0).restore(new PastWriters(plan.seed() % 16 == 0 ? 8_190 : 300).files("simulated"));
+            started.restart(0);
+        }
+        return started;
+    }
+
+    int seedMembers() {
+        return plan.has(ONE_SEED) ? 1 : Math.min(plan.members(), 2 + (int) (plan.seed() % 2));
+    }
+
+    long clockSkew() {
+        return plan.has(CLOCK_SKEW) ? 4_000 : 5;
+    }
+
+    boolean hasPartialViews() {
+        return plan.has(LOW_MAX_PEERS) && plan.members() > 4;
+    }
+
+    SwarmRun execute() {
+        try {
+            cluster.onStart((host, node) -> start(new Instance(cluster, host)));
+            plan.faults().forEach(fault -> burstAfter(Math.max(0, fault.at() - BURST_LEAD)));
+            cluster.await(new FaultInjector(this).play(), Duration.ofMinutes(30));
+            verifyAfterSilence(Duration.ofSeconds(32)); // no later traffic may be needed to reveal a loss
+            isLoaded = true;
+            LongStream.of(0, 700, 1_400).forEach(this::burstAfter);
+            cluster.advance(Duration.ofSeconds(2));
+            verifyAfterSilence(Duration.ofSeconds(8));
+        } catch (SimulationFailure failure) {
+            audit.check(
+                    "the simulator's invariants hold",
+                    false,
+                    () -> failure.getMessage().lines().findFirst().orElseThrow());
+        }
+        return this;
+    }
+
+    private void start(Instance instance) {
+        timeline.instances.add(instance);
+        instance.node.ready().subscribe(null, stopped -> {}, () -> {
+            instance.readyAt = timeline.now();
+            // A generator for each, so that shrinking away one workload does not change the others.
+            workloads.forEach(workload -> load(
+                    instance,
+                    workload,
+                    SimulationRandom.derive(plan.seed(), workload.getClass().getSimpleName() + instance.host)));
+        });
+        workloads.forEach(workload -> workload.start(instance));
+    }
+
+    private void load(Instance instance, Workload workload, SimulationRandom random) {
+        Mono.defer(() -> instance.delay(random.nextLong(1_600L * plan.members())))
+                .repeat(() -> instance.makesCalls)
+                .mergeWith(
+                        bursts.asFlux().startWith(0L).flatMap(burst -> instance.delay(random.nextLong(2 * BURST_LEAD))))
+                .filter(due -> isLoaded && instance.makesCalls)
+                .subscribe(due -> workload.act(instance, random), this::fail);
+    }
+
+    /** Has every workload make one call on every instance. */
+    private void burstAfter(long millis) {
+        Mono.delay(Duration.ofMillis(millis), cluster.scheduler()).subscribe(bursts::tryEmitNext);
+    }
+
+    private void verifyAfterSilence(Duration silence) {
+        isLoaded = false;
+        cluster.advance(silence);
+        workloads.forEach(Workload::verify);
+        workloads.forEach(Workload::verifyCalls);
+    }
+
+    void fail(Throwable error) {
+        audit.check(
+                "no stream fails",
+                false,
+                () -> error + " at " + timeline.now() + " in "
+                        + Stream.of(error.getStackTrace()).limit(3).toList());
+    }
+}
