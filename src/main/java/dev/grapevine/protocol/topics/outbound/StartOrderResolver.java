@@ -12,7 +12,6 @@ import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Neighbours;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -61,7 +60,7 @@ public final class StartOrderResolver {
     /** Records a peer's uptime, unless it is 0 or there are too many. */
     public void reported(Origin peer, long uptimeMillis, Time now) {
         if (uptimeMillis > 0 && reports.size() < Limits.UNLINKED_PEERS) {
-            long nanos = Math.min(TimeUnit.MILLISECONDS.toNanos(uptimeMillis), Long.MAX_VALUE / 2);
+            long nanos = Math.min(uptimeMillis, Long.MAX_VALUE / 2_000_000) * 1_000_000;
             reports.put(peer, new Report(now.nanos() - nanos, now.nanos()));
         }
     }
