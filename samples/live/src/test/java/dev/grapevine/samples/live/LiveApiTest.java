@@ -24,7 +24,7 @@ import reactor.test.StepVerifier;
 import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
-/** One instance, over HTTP. */
+/** One instance, over HTTP. Every body is read, because an unread one leaks its buffer. */
 @SpringBootTest(
         webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
         properties = {"grapevine.name=solo", "grapevine.seeds="})
@@ -141,7 +141,8 @@ class LiveApiTest {
                 .bodyValue(Map.of("enabled", true))
                 .exchange()
                 .expectStatus()
-                .isEqualTo(HttpStatus.BAD_REQUEST);
+                .isEqualTo(HttpStatus.BAD_REQUEST)
+                .expectBody();
     }
 
     @Test
@@ -155,7 +156,8 @@ class LiveApiTest {
                     .bodyValue(said)
                     .exchange()
                     .expectStatus()
-                    .isBadRequest();
+                    .isBadRequest()
+                    .expectBody();
         }
     }
 
@@ -173,7 +175,7 @@ class LiveApiTest {
     @ParameterizedTest
     @ValueSource(ints = {-1, 0, 101})
     void aNumberOfJobsOutOfRangeIsRefused(int count) {
-        submit(count).expectStatus().isBadRequest();
+        submit(count).expectStatus().isBadRequest().expectBody();
     }
 
     @Test
