@@ -12,6 +12,7 @@ import org.springframework.core.codec.Hints;
 import org.springframework.core.io.buffer.DataBuffer;
 import org.springframework.core.io.buffer.DataBufferFactory;
 import org.springframework.core.io.buffer.DataBufferUtils;
+import org.springframework.core.io.buffer.DefaultDataBufferFactory;
 import org.springframework.http.MediaType;
 import org.springframework.http.codec.HttpMessageEncoder;
 import org.springframework.http.codec.ServerCodecConfigurer;
@@ -63,9 +64,12 @@ final class LineEscapingEncoder<T> implements HttpMessageEncoder<T> {
             ResolvableType type,
             @Nullable MimeType mimeType,
             @Nullable Map<String, Object> hints) {
-        DataBuffer data = delegate.encodeValue(value, buffers, type, mimeType, hints);
+        // On the heap, because WebFlux does not release all events of a client that disconnects.
+        DataBuffer data = delegate.encodeValue(value, DefaultDataBufferFactory.sharedInstance, type, mimeType, hints);
         if (data.forEachByte(data.readPosition(), data.readableByteCount(), b -> b != '\n' && b != '\r') < 0) {
-            return data;
+            byte[] bytes = new byte[data.readableByteCount()];
+            DataBufferUtils.release(data.read(bytes));
+            return buffers.wrap(bytes);
         }
         String text = data.toString(StandardCharsets.UTF_8);
         DataBufferUtils.release(data);
