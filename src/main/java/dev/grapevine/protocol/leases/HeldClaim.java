@@ -94,7 +94,7 @@ final class HeldClaim {
     }
 
     void checkRivals(Rivals rivals) {
-        if (rivals.supersede(maxToken)) {
+        if (rivals.supersede(maxToken, key.owner())) {
             lose(Reason.SUPERSEDED);
         }
     }

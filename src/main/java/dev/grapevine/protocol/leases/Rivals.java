@@ -43,8 +43,12 @@ record Rivals(List<Entry> entries) {
     }
 
     /** Returns whether another member has held a later lease, as on the other side of a partition under {@code all()}. */
-    boolean supersede(long token) {
-        return entries.stream().anyMatch(entry -> entry.claim.state() != State.CLAIMED && entry.claim.token() > token);
+    boolean supersede(long token, String owner) {
+        return entries.stream()
+                .anyMatch(entry -> entry.claim.token() == token
+                        ? entry.isHeld()
+                                && entry.key.owner().compareTo(owner) > 0 // both sides claimed in one millisecond
+                        : entry.claim.state() != State.CLAIMED && entry.claim.token() > token);
     }
 
     long nextTicket() {
