@@ -596,6 +596,7 @@ public final class NodeCore {
         overlay.linkUp(up.peer(), up.dialled(), now, out);
         links.linkUp(up.peer());
         relays.updateZone(peer);
+        starts().estimate(peer, topics.hasSilentMembers() || tailLoss.hasJustRefuted(now.nanos()), now);
         Long hiddenSince = swim.status(peer) == null || !joins.isShown(peer) ? starts().hiddenSince(peer, now) : null;
         swim.linkUp(up.peer(), up.dialled() != null, now, fromSwim(now));
         if (hiddenSince != null) {

@@ -121,7 +121,7 @@ final class TailLossDetector {
         return (silenceSeenAt != null && now - silenceSeenAt < REFUTATION_WINDOW_NANOS) || hasJustRefuted(now);
     }
 
-    private boolean hasJustRefuted(long now) {
+    boolean hasJustRefuted(long now) {
         return hasRefuted && now - refutedAt < REFUTATION_WINDOW_NANOS;
     }
 

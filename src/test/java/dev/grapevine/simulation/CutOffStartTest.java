@@ -6,6 +6,7 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.topic.Message;
+import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import reactor.core.publisher.Flux;
 
 @NullMarked
 @Tag("ci")
@@ -104,6 +106,27 @@ class CutOffStartTest {
         cluster.advance(LIMIT);
 
         assertThat(received).containsExactly("a");
+    }
+
+    @Test
+    void membersThatReportNoUptimeFallBackOnTheirEpochs() {
+        SimulatedSite site = new SimulatedSite(1, 3);
+        site.omitsExtension = true;
+        Topic<String> cutOff = site.start(0, "node-1:7946").topic("t", Codecs.utf8());
+        site.start(1);
+        site.advance(6_000);
+        site.partition(1);
+        Topic<String> joiner = site.start(2, "node-1:7946").topic("t", Codecs.utf8());
+        List<String> received = new ArrayList<>();
+        Flux.merge(cutOff.messages(), joiner.messages()).map(Message::value).subscribe(received::add);
+        site.advance(30_000);
+        cutOff.publish("a").and(joiner.publish("b")).subscribe();
+        site.advance(5_000);
+
+        site.heal();
+        site.advance(20_000);
+
+        assertThat(received).containsExactlyInAnyOrder("a", "a", "b", "b");
     }
 
     private static SimulatedCluster start(int members, NodeSettings settings, long seed) {

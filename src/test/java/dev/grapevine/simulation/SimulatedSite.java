@@ -3,6 +3,8 @@ package dev.grapevine.simulation;
 import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.membership.Address;
+import dev.grapevine.protocol.step.DialFailure;
+import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.simulation.network.FrameCarrier;
 import dev.grapevine.simulation.network.SimulatedHost;
@@ -11,6 +13,7 @@ import dev.grapevine.transport.Endpoint;
 import dev.grapevine.transport.Handshake;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.Transport;
+import dev.grapevine.wire.Hello;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -20,6 +23,7 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
@@ -32,6 +36,9 @@ final class SimulatedSite {
     private final SimulationContext context;
     private final Map<String, List<Address>> records = new TreeMap<>();
     private int starts;
+
+    /** Whether hellos lack their extension, as over a custom transport. */
+    boolean omitsExtension;
 
     SimulatedSite(long seed, int hosts) {
         context = new SimulationContext(seed, "run the test again", LinkLimits.DEFAULT, FrameCarrier.encoding());
@@ -101,6 +108,23 @@ final class SimulatedSite {
         return context.network().hosts().get(index);
     }
 
+    private record BareHandshake(Handshake delegate) implements Handshake {
+        @Override
+        public Hello hello() {
+            return delegate.hello();
+        }
+
+        @Override
+        public @Nullable DialFailure judge(Hello remote, boolean dialled) {
+            return delegate.judge(remote, dialled);
+        }
+
+        @Override
+        public void rejected(RejectReason reason, String detail) {
+            delegate.rejected(reason, detail);
+        }
+    }
+
     private record Answer(List<Address> addresses, long at) {
         Duration ttl() {
             return Duration.ofSeconds(addresses.isEmpty() ? 10 : 30);
@@ -163,7 +187,7 @@ final class SimulatedSite {
 
         @Override
         public Mono<Endpoint> bind(Address address, Handshake handshake) {
-            return delegate.bind(address, handshake);
+            return delegate.bind(address, omitsExtension ? new BareHandshake(handshake) : handshake);
         }
 
         @Override

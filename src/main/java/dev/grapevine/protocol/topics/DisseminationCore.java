@@ -314,6 +314,10 @@ public final class DisseminationCore implements PublishCapacity {
         silent.isSilent = isSilent;
     }
 
+    public boolean hasSilentMembers() {
+        return !silent.isEmpty();
+    }
+
     public StartOrderResolver starts() {
         return startOrder;
     }

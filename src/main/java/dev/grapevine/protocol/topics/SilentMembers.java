@@ -47,6 +47,10 @@ final class SilentMembers {
         this.neighbours = topology.neighbours();
     }
 
+    boolean isEmpty() {
+        return silent.isEmpty();
+    }
+
     boolean contains(Origin member) {
         return silent.containsKey(member);
     }

@@ -65,6 +65,14 @@ public final class StartOrderResolver {
         }
     }
 
+    /** Falls back on the epoch of a peer without an uptime, if a partition explains its age better than a slow clock. */
+    public void estimate(Origin peer, boolean wasSeparated, Time now) {
+        boolean isOlder = peer.epoch() < self.epoch() && !neighbours.isJoining(now.nanos());
+        if (startOf(peer) == null && (wasSeparated || isOlder)) {
+            reported(peer, now.wallMillis() - peer.epoch(), now);
+        }
+    }
+
     /** A relayed frame may have waited on a stalled link, so an epoch counts if such a wait explains the difference. */
     public void reported(Relayed relayed, Time now) {
         long uptime = relayed.uptimeMillis();
