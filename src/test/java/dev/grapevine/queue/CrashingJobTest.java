@@ -76,6 +76,7 @@ class CrashingJobTest {
         List<Integer> ended = submitExitingJob(jobs, 30, ends -> ends <= 2 ? 40 : 420, false);
 
         jobs.cluster.runUntil(() -> ended.size() == 5, Duration.ofHours(1));
+        jobs.await(jobs.cluster.node(ended.get(4)).ready()); // the job can arrive before the data
 
         assertThat(jobs.cluster.node(ended.get(4)).map("carts", Codecs.utf8()).get("ada"))
                 .isEqualTo("apples");
