@@ -4,8 +4,8 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.simulation.SimulatedCluster;
 import java.time.Duration;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -22,8 +22,8 @@ final class Instance {
     final long startedAt;
     final Sinks.Empty<Void> exited = Sinks.empty();
 
-    /** All members that were ever in its view. */
-    final Set<Origin> seen = new HashSet<>();
+    /** All members that were ever in its view, and until when. */
+    final Map<Origin, Long> seen = new HashMap<>();
 
     @Nullable Origin origin;
 
@@ -42,7 +42,10 @@ final class Instance {
         node = cluster.node(host);
         scheduler = cluster.scheduler(host);
         startedAt = cluster.time().toMillis();
-        node.views().subscribe(view -> view.forEach(member -> seen.add(member.origin())));
+        node.views().subscribe(view -> {
+            seen.replaceAll((member, until) -> Math.min(until, cluster.time().toMillis()));
+            view.forEach(member -> seen.put(member.origin(), NEVER));
+        });
         node.bind().subscribe(null, stopped -> {}, () -> origin = node.self().origin());
     }
 

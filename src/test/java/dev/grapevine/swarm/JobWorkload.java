@@ -167,7 +167,7 @@ final class JobWorkload extends Workload {
                 "a healed queue drains promptly",
                 now() - began <= 15_000,
                 () -> "it took " + (now() - began) + " ms from " + began,
-                unless("interrupted jobs back off", () -> isIdle() && timeline.had(Fault.Kind.KILL, 0)),
+                unless("interrupted jobs back off", () -> isIdle() && timeline.hasLostMemberSince(0)),
                 unless(
                         "stale members wait",
                         () -> isIdle()

@@ -96,6 +96,7 @@ final class LeaseWorkload extends Workload {
         Leases leases = leases(instance);
         Waiver minority = run.membership.unlessMinority(instance);
         Mono<Long> body = instance.delay(random.nextLong(200));
+        Waiver staleClaim = unlessStaleClaim();
         String name = "name-" + now() / 4_000;
         long began = now();
         switch (random.nextInt(4)) {
@@ -112,7 +113,8 @@ final class LeaseWorkload extends Workload {
                         "a contended lock",
                         2 * PROMPT,
                         leases.run("lock", Duration.ofSeconds(5), lease -> work(instance, lease, body)),
-                        minority);
+                        minority,
+                        staleClaim);
             case 2 ->
                 call(
                         instance,
@@ -120,7 +122,8 @@ final class LeaseWorkload extends Workload {
                         PROMPT,
                         leases.tryRun("lock", lease -> work(instance, lease, body))
                                 .takeUntilOther(instance.delay(random.nextLong(4_000))),
-                        minority);
+                        minority,
+                        staleClaim);
             default ->
                 call(
                         instance,
@@ -134,6 +137,18 @@ final class LeaseWorkload extends Workload {
                                         waivers(began - 4_000))),
                         minority);
         }
+    }
+
+    /** A claim is live for a lease time from when a member first sees it, and is swept only after a minute. */
+    private Waiver unlessStaleClaim() {
+        long began = now();
+        return unless(
+                "a new member waits out the claim of a lost holder",
+                () -> timeline.instances.stream()
+                                .anyMatch(joiner -> joiner.startedAt > 0
+                                        && joiner.readyAt > began - 10_000
+                                        && joiner.exitedAt > began)
+                        && timeline.hasLostMemberSince(began - 70_000));
     }
 
     @Override

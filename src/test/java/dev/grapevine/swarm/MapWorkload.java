@@ -77,7 +77,7 @@ final class MapWorkload extends Workload {
                         () -> !timeline.isConnectedSince(instance.startedAt)
                                 && (instance.node.initialSync().stage() == InitialSync.Stage.TIMED_OUT
                                         || sources.stream()
-                                                .noneMatch(source -> instance.seen.contains(source.origin)))));
+                                                .noneMatch(source -> instance.seen.containsKey(source.origin)))));
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.grapevine.swarm;
 
 import static dev.grapevine.swarm.Audit.unless;
 
+import dev.grapevine.replicated.Replicas;
 import dev.grapevine.simulation.SimulationRandom;
 import dev.grapevine.swarm.Audit.Waiver;
 import java.time.Duration;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 
 /** Checks readiness and views, and follows the conditions under which majorities are promised. */
 final class MembershipWorkload extends Workload {
@@ -18,6 +20,8 @@ final class MembershipWorkload extends Workload {
     private final Set<Instance> settled = new HashSet<>();
 
     private boolean mayBeRefounded;
+    private boolean mayNeedOperator;
+    private long mostPresent;
 
     MembershipWorkload(SwarmRun run) {
         super(run);
@@ -41,6 +45,11 @@ final class MembershipWorkload extends Workload {
         }
         long empty =
                 present.stream().filter(instance -> !settled.contains(instance)).count();
+        mostPresent = Math.max(mostPresent, present.size());
+        mayNeedOperator |= (plan.has(Feature.STORAGE) || mostPresent > plan.members())
+                && (!isConnected
+                        || (timeline.had(Fault.Kind.KILL, now()) && 2 * (present.size() - empty) <= mostPresent))
+                && present.size() < timeline.instances.size();
         mayBeRefounded |= present.stream().anyMatch(instance -> instance.startedAt > 0)
                 && (empty == present.size() || (!isConnected && empty > plan.members() / 2));
     }
@@ -63,14 +72,16 @@ final class MembershipWorkload extends Workload {
             boolean hasLostVoter = timeline.had(Fault.Kind.KILL, 0) || !timeline.isConnectedSince(0);
             int needed =
                     hasLostVoter || mayBeRefounded || caller.leftAt <= now() ? plan.members() : plan.members() / 2 + 1;
-            return plan.has(Feature.EXPECTED_MEMBERS)
-                    && timeline.servingSince(began).size() < needed;
+            int serving = timeline.servingSince(began).size();
+            return plan.has(Feature.EXPECTED_MEMBERS) ? serving < needed || mayNeedOperator : serving == 0;
         });
     }
 
     @Override
     void start(Instance instance) {
         sample();
+        // The founders wait for up to readyTimeout for a peer that vanished before it listed its stores.
+        boolean isFounding = timeline.servingSince(now()).isEmpty();
         Waiver awaitsState = unless(
                 "it waits for the members with the stored state",
                 () -> plan.has(Feature.STORAGE)
@@ -87,7 +98,7 @@ final class MembershipWorkload extends Workload {
                 awaitsState,
                 unless("it or another starting member has left", () -> timeline.instances.stream()
                         .anyMatch(other -> other.leftAt <= now()
-                                && other.exitedAt >= instance.startedAt
+                                && other.exitedAt >= instance.startedAt - (isFounding ? 120_000 : 0)
                                 && other.readyAt > other.leftAt)));
     }
 
@@ -99,6 +110,27 @@ final class MembershipWorkload extends Workload {
     @Override
     void verify() {
         timeline.servingSince(now()).forEach(this::compareView);
+        if (plan.has(Feature.EXPECTED_MEMBERS)) {
+            timeline.servingSince(now()).forEach(this::verifyMajority);
+        }
+        mayNeedOperator = false;
+    }
+
+    /** Where the manual calls for an operator, the later checks show that its remedy works. */
+    private void verifyMajority(Instance instance) {
+        Mono<Void> read = instance.node.flag("probe").caughtUp(Replicas.majority(), Duration.ofMillis(PROMPT));
+        boolean hasMajority = run.cluster.await(read.thenReturn(true).onErrorReturn(false), Duration.ofMinutes(1));
+        audit.check(
+                "a healed cluster has a majority",
+                hasMajority,
+                instance::toString,
+                unless("an operator had to retire lost voters", () -> mayNeedOperator));
+        if (!hasMajority) {
+            run.cluster.await(instance.node.retireAbsentMembers(), Duration.ofMinutes(1));
+            mayNeedOperator = false;
+            mayBeRefounded = true;
+            run.cluster.advance(Duration.ofMillis(Timeline.RECOVERY));
+        }
     }
 
     private void compareView(Instance instance) {

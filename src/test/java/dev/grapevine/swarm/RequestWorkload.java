@@ -69,7 +69,10 @@ final class RequestWorkload extends Workload {
             return;
         }
         int number = ++requests;
-        int host = random.nextInt(plan.members());
+        // Mostly a neighbour, since faults separate those.
+        int host = Math.floorMod(
+                instance.host + (random.nextInt(3) == 0 ? random.nextInt(7) : random.nextInt(2) * 2 - 1),
+                plan.members());
         boolean isAny = random.nextInt(3) == 0;
         boolean isStream = random.nextInt(5) == 0;
         String payload = payload(number, random);

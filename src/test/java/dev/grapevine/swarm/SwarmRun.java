@@ -35,7 +35,7 @@ import reactor.core.publisher.Sinks;
 /** Executes one plan: load under faults, silence, an audit, load on the healed cluster, and another audit. */
 final class SwarmRun {
 
-    /** How long before a fault a burst begins, so that calls are in flight when it hits. */
+    /** How long a burst precedes the start and the end of a fault, so that calls are in flight then. */
     private static final long BURST_LEAD = 10;
 
     final Plan plan;
@@ -117,7 +117,10 @@ final class SwarmRun {
     SwarmRun execute() {
         try {
             cluster.onStart((host, node) -> start(new Instance(cluster, host)));
-            plan.faults().forEach(fault -> burstAfter(Math.max(0, fault.at() - BURST_LEAD)));
+            for (Fault fault : plan.faults()) {
+                LongStream.of(fault.at(), fault.at() + fault.duration())
+                        .forEach(at -> burstAfter(Math.max(0, at - BURST_LEAD)));
+            }
             cluster.await(new FaultInjector(this).play(), Duration.ofMinutes(30));
             verifyAfterSilence(Duration.ofSeconds(32)); // no later traffic may be needed to reveal a loss
             isLoaded = true;

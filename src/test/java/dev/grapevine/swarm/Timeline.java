@@ -20,6 +20,9 @@ final class Timeline {
     /** The time that members get to pass something on over a healthy network. */
     static final long TRANSFER = 2_000;
 
+    /** The time that members get to notice a broken link, and to find a relay. */
+    private static final long RELAY = 6_000;
+
     private record Outage(Fault.Kind kind, long from, long to, BiPredicate<Integer, Integer> affects) {
 
         boolean overlaps(long start, long end) {
@@ -87,6 +90,14 @@ final class Timeline {
         return during(from, now()).anyMatch(outage -> outage.kind == kind);
     }
 
+    /** Returns whether an instance was killed, or has stopped out of reach, which looks the same to the others. */
+    boolean hasLostMemberSince(long from) {
+        return instances.stream()
+                .anyMatch(lost -> !lost.isRunning()
+                        && lost.exitedAt >= from
+                        && (lost.wasKilled || during(lost.leftAt, lost.exitedAt).anyMatch(Outage::separates)));
+    }
+
     boolean hadFullDisk(int host) {
         return during(now(), now())
                 .anyMatch(outage -> outage.kind == Fault.Kind.FULL_DISK && outage.affects.test(host, host));
@@ -95,7 +106,7 @@ final class Timeline {
     /** Returns whether all instances could reach each other, directly or through a relay that had time to form. */
     boolean isConnectedSince(long from) {
         List<Outage> current = during(from, now()).filter(Outage::separates).toList();
-        return current.isEmpty() || (current.size() == 1 && isRelayed(current.get(0), from - RECOVERY));
+        return current.isEmpty() || (current.size() == 1 && isRelayed(current.get(0), from - RELAY));
     }
 
     private boolean isRelayed(Outage outage, long since) {

@@ -63,6 +63,10 @@ final class TopicWorkload extends Workload {
 
     TopicWorkload(SwarmRun run) {
         super(run);
+        plan.faults()
+                .forEach(fault -> after(
+                        Math.max(0, fault.at() - 3),
+                        () -> streamFrom(fault.hosts().get(0))));
     }
 
     @Override
@@ -97,24 +101,40 @@ final class TopicWorkload extends Workload {
         String name = TOPICS.get(random.nextInt(4) > 0 ? 0 : random.nextInt(TOPICS.size()));
         Source source = new Source(instance, name, random.nextInt(10) == 0 ? Priority.CRITICAL : Priority.NORMAL);
         for (int burst = random.nextInt(1, 4); burst > 0; burst--) {
-            Sent message = next(source);
-            call(
-                    instance,
-                    "publish",
-                    PROMPT,
-                    topic(instance, name)
-                            .publish(payload(message.number, random), source.priority)
-                            .doOnSuccess(done -> {
-                                accepted.set(message.number);
-                                expectEverywhere(
-                                        "a message arrives promptly",
-                                        message,
-                                        subscriber -> subscriber.startedAt > instance.leftAt
-                                                || inboxes.get(subscriber)
-                                                        .received
-                                                        .get(message.number));
-                            }));
+            publish(source, random);
         }
+    }
+
+    /** Publishes every millisecond across the start of a fault, which the two ends of a link notice at different times. */
+    private void streamFrom(int host) {
+        SimulationRandom random = SimulationRandom.derive(plan.seed(), "stream");
+        timeline.servingSince(now()).stream()
+                .filter(instance -> instance.host == host)
+                .forEach(instance -> Flux.range(0, 6)
+                        .concatMap(i -> instance.delay(1))
+                        .filter(due -> instance.makesCalls)
+                        .subscribe(
+                                due -> publish(new Source(instance, TOPICS.get(0), Priority.NORMAL), random),
+                                run::fail));
+    }
+
+    private void publish(Source source, SimulationRandom random) {
+        Instance instance = source.publisher;
+        Sent message = next(source);
+        call(
+                instance,
+                "publish",
+                PROMPT,
+                topic(instance, source.topic)
+                        .publish(payload(message.number, random), source.priority)
+                        .doOnSuccess(done -> {
+                            accepted.set(message.number);
+                            expectEverywhere(
+                                    "a message arrives promptly",
+                                    message,
+                                    subscriber -> subscriber.startedAt > instance.leftAt
+                                            || inboxes.get(subscriber).received.get(message.number));
+                        }));
     }
 
     private Sent next(Source source) {
@@ -170,13 +190,16 @@ final class TopicWorkload extends Workload {
                 "a loss is reported",
                 hasArrived || inbox.hasGap(message.source, message.sequence),
                 detail,
-                unless("no survivor has met its publisher", () -> timeline.servingSince(now()).stream()
-                        .noneMatch(other -> other.seen.contains(publisher.origin))),
+                unless(
+                        "no survivor saw its publisher in the subscriber's lifetime",
+                        () -> timeline.servingSince(now()).stream()
+                                .noneMatch(other ->
+                                        other.seen.getOrDefault(publisher.origin, -1L) >= subscriber.startedAt)),
                 unless(
                         "a kill hid the start of a topic",
                         () -> !publisher.isRunning()
                                 && (publisher.wasKilled || wasRejected(message))
-                                && subscriber.seen.contains(publisher.origin)
+                                && subscriber.seen.containsKey(publisher.origin)
                                 && inbox.latest.keySet().stream()
                                         .noneMatch(source -> source.publisher == publisher
                                                 && source.topic.equals(message.source.topic))));
