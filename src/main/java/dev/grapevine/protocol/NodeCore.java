@@ -597,11 +597,11 @@ public final class NodeCore {
         links.linkUp(up.peer());
         relays.updateZone(peer);
         starts().estimate(peer, topics.hasSilentMembers() || tailLoss.hasJustRefuted(now.nanos()), now);
-        Long hiddenSince = swim.status(peer) == null || !joins.isShown(peer) ? starts().hiddenSince(peer, now) : null;
+        Long hiddenSince = starts().hiddenSince(peer, swim.status(peer) == null, now);
         swim.linkUp(up.peer(), up.dialled() != null, now, fromSwim(now));
         if (hiddenSince != null) {
             swim.metLate(peer, hiddenSince, now, fromSwim(now));
-            tailLoss.refuted(now.nanos()); // equally a sign that a partition has healed
+            tailLoss.metLate(now.nanos());
         }
         if (swim.status(peer) == MemberStatus.LEFT) {
             overlay.departing(peer, out);
@@ -651,7 +651,8 @@ public final class NodeCore {
             return;
         }
         if (!swim.present().containsKey(peer)) {
-            disconnected(peer, member == null && swim.status(peer) == MemberStatus.DEAD);
+            // A member that has left can still publish, and a partition may have hidden that.
+            disconnected(peer, member == null && (swim.status(peer) == MemberStatus.DEAD || cause == LinkLoss.SILENT));
         }
         capabilities.remove(peer);
     }
@@ -660,7 +661,7 @@ public final class NodeCore {
     private void disconnected(Origin peer, boolean wasDead) {
         topics.memberGone(peer, latest, out);
         calls.memberGone(peer);
-        tailLoss.closed(peer, wasDead, overlay.isPartial());
+        tailLoss.closed(peer, wasDead, overlay.isPartial(), latest.nanos());
     }
 
     /** Passes neighbour changes to the topics. Deferred so that membership frames go first on a new link. */

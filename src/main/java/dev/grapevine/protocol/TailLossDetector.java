@@ -57,6 +57,9 @@ final class TailLossDetector {
     /** When each member became suspected. In partial-view mode, where most have no link, this indicates a possible partition. */
     private final Map<Origin, Long> suspected = new TreeMap<>();
 
+    /** The members that were recently removed before their join was shown, and when. */
+    private final Map<Origin, Long> unreported = new TreeMap<>();
+
     /** When a member was last removed while it or another was silent. */
     private @Nullable Long silenceSeenAt;
 
@@ -151,32 +154,41 @@ final class TailLossDetector {
             if (hasJustRefuted(now)) {
                 joins.heard(member, out); // its join may be held only because a partition has just healed
             }
-            report(member, isPartial ? isPartitioned : !wasReachable);
+            report(member, isPartial ? isPartitioned : !wasReachable, now);
         }
         joins.silent(member);
         forget(member);
     }
 
     /** Handles the closed link of a member that was removed while linked. {@code wasDead} means that it went silent. */
-    void closed(Origin member, boolean wasDead, boolean isPartial) {
+    void closed(Origin member, boolean wasDead, boolean isPartial, long now) {
         suspected.remove(member);
         Long finishedAt = finished.get(member);
-        boolean isCutShort = forget(member) && !isPartial; // otherwise other peers have the rest
+        boolean isCutShort = forget(member) && (!isPartial || mayBePartitioned(now)); // or peers supply the rest
         if (wasDead || isCutShort) {
-            report(member, true);
+            report(member, true, now);
         } else if (finishedAt != null) {
             topics.unresumed(member, finishedAt, out);
         }
         joins.silent(member);
     }
 
-    private void report(Origin member, boolean wasAway) {
+    private void report(Origin member, boolean wasAway, long now) {
         if (topics.hasBuffered(member)) {
             joins.heard(member, out); // its messages are delivered later, even if it never returns
         }
         if (joins.isShown(member)) {
             topics.unheard(member, wasAway, out);
+        } else {
+            unreported.put(member, now);
         }
+    }
+
+    /** Records the first link to another side. Gossip of its members, and of their end, may have come earlier. */
+    void metLate(long now) {
+        refuted(now);
+        unreported.keySet().forEach(member -> topics.unheard(member, true, out));
+        unreported.clear();
     }
 
     /** Records that this node has refuted a claim about itself. */
@@ -187,6 +199,7 @@ final class TailLossDetector {
 
     /** Checks which lost links are restored, and whether their peers had removed this node in the meantime. */
     void check(Set<Origin> present, Set<Origin> linked, long now) {
+        unreported.values().removeIf(removedAt -> now - removedAt > REFUTATION_WINDOW_NANOS);
         Iterator<Map.Entry<Origin, Loss>> all = lost.entrySet().iterator();
         while (all.hasNext()) {
             Map.Entry<Origin, Loss> entry = all.next();

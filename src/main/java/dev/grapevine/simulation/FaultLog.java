@@ -87,11 +87,12 @@ public final class FaultLog {
      *     observer was stalled is not counted
      * @return true if, within that time, the subject had crashed, had been stalled or partitioned from the observer for
      *     long enough, or frames were being lost. A fault between the subject and other members also counts if the
-     *     observer had one with the subject too, however brief
+     *     observer had one with the subject too, however brief, or was stalled for over 15 s
      */
     public boolean explainsRemoval(int observer, int subject, long nanos, Duration grace) {
         long window = extendedByStalls(grace.toNanos(), observer, nanos);
-        boolean own = false;
+        // After a pause that outlasts its links, the observer cannot verify the verdicts of others.
+        boolean own = window - grace.toNanos() > Duration.ofSeconds(15).toNanos();
         boolean ofOthers = false;
         for (Cause cause : causes) {
             boolean lasted = cause.hasLasted(nanos, window);

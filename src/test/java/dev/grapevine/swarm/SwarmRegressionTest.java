@@ -1,24 +1,42 @@
 package dev.grapevine.swarm;
 
+import static dev.grapevine.swarm.Fault.Kind.DEPLOY;
+import static dev.grapevine.swarm.Fault.Kind.FULL_DISK;
 import static dev.grapevine.swarm.Fault.Kind.KILL;
+import static dev.grapevine.swarm.Fault.Kind.LEAVE_AND_STOP;
+import static dev.grapevine.swarm.Fault.Kind.ONE_WAY;
 import static dev.grapevine.swarm.Fault.Kind.PARTITION;
+import static dev.grapevine.swarm.Fault.Kind.PARTITION_PAIR;
+import static dev.grapevine.swarm.Fault.Kind.PAUSE;
+import static dev.grapevine.swarm.Fault.Kind.POWER_CUT;
 import static dev.grapevine.swarm.Fault.Kind.REJECT;
 import static dev.grapevine.swarm.Fault.Kind.REJECT_PAIR;
 import static dev.grapevine.swarm.Fault.Kind.SCALE_OUT;
 import static dev.grapevine.swarm.Fault.Kind.STOP;
+import static dev.grapevine.swarm.Fault.Kind.THIN_LINK;
+import static dev.grapevine.swarm.Feature.BACKPRESSURE;
+import static dev.grapevine.swarm.Feature.EXPECTED_MEMBERS;
+import static dev.grapevine.swarm.Feature.JOBS;
 import static dev.grapevine.swarm.Feature.LARGE_PAYLOADS;
 import static dev.grapevine.swarm.Feature.LEASES;
+import static dev.grapevine.swarm.Feature.LOW_MAX_PEERS;
 import static dev.grapevine.swarm.Feature.MAPS;
+import static dev.grapevine.swarm.Feature.OLD_CLUSTER;
 import static dev.grapevine.swarm.Feature.ONE_SEED;
 import static dev.grapevine.swarm.Feature.REQUESTS;
+import static dev.grapevine.swarm.Feature.STABLE_IDS;
+import static dev.grapevine.swarm.Feature.SYNC_ALWAYS;
 import static dev.grapevine.swarm.Feature.TOPICS;
+import static dev.grapevine.swarm.Feature.TTL;
 import static dev.grapevine.swarm.Feature.ZONES;
 import static dev.grapevine.swarm.Plan.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Plans that have exposed a bug. Unlike seeds, they stay the same when the swarm test gains a feature. */
+@Tag("ci")
 class SwarmRegressionTest {
 
     @Test
@@ -52,6 +70,77 @@ class SwarmRegressionTest {
     @Test
     void oneOfTwoLeadersWithEqualTokensResignsAfterAPartition() {
         verify(plan(1926L, 2, LEASES).fault(REJECT, 4553, 10000, 1));
+    }
+
+    @Test
+    void aLeaveThatAPartitionCutsShortIsAGapInPartialViewMode() {
+        verify(plan(
+                        886L,
+                        5,
+                        BACKPRESSURE,
+                        MAPS,
+                        TTL,
+                        REQUESTS,
+                        JOBS,
+                        EXPECTED_MEMBERS,
+                        ZONES,
+                        OLD_CLUSTER,
+                        LOW_MAX_PEERS)
+                .fault(PARTITION_PAIR, 14045, 12278, 4)
+                .fault(ONE_WAY, 25147, 20048, 2)
+                .fault(THIN_LINK, 12724, 11786, 0, 1, 2, 3)
+                .fault(SCALE_OUT, 5509, 22222, 3, 4, 0, 1));
+    }
+
+    @Test
+    void messagesAfterALeaveAreAGapIfTheLinkFallsSilent() {
+        verify(plan(
+                        896L,
+                        6,
+                        TOPICS,
+                        REQUESTS,
+                        JOBS,
+                        LEASES,
+                        LARGE_PAYLOADS,
+                        EXPECTED_MEMBERS,
+                        ONE_SEED,
+                        ZONES,
+                        LOW_MAX_PEERS,
+                        STABLE_IDS)
+                .fault(LEAVE_AND_STOP, 24578, 17518, 0)
+                .fault(POWER_CUT, 20646, 2545, 1)
+                .fault(REJECT, 42140, 24069, 1, 2, 3, 4, 5)
+                .fault(DEPLOY, 42406, 32256, 2)
+                .fault(PARTITION, 24614, 20431, 3)
+                .fault(ONE_WAY, 13637, 34592, 0, 1, 2, 3, 4));
+    }
+
+    @Test
+    void aPublisherThatDiesAsTwoSidesFirstMeetIsAGap() {
+        verify(plan(1548L, 4, TOPICS, MAPS, JOBS, LARGE_PAYLOADS, LOW_MAX_PEERS)
+                .fault(KILL, 20120, 12827, 3)
+                .fault(REJECT, 27876, 2161, 3, 0)
+                .fault(PARTITION, 0, 20052, 1)
+                .fault(DEPLOY, 20113, 2381, 2)
+                .fault(REJECT, 31392, 376, 2));
+    }
+
+    @Test
+    void aLongPauseExplainsAcceptingAStaleVerdict() {
+        verify(plan(
+                        972L,
+                        3,
+                        TTL,
+                        LARGE_PAYLOADS,
+                        EXPECTED_MEMBERS,
+                        ZONES,
+                        SYNC_ALWAYS,
+                        OLD_CLUSTER,
+                        LOW_MAX_PEERS,
+                        STABLE_IDS)
+                .fault(FULL_DISK, 0, 29045, 1)
+                .fault(PAUSE, 5777, 38843, 2)
+                .fault(PARTITION, 29252, 11847, 1, 2));
     }
 
     private static void verify(Plan plan) {

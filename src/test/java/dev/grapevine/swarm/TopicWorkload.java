@@ -147,6 +147,20 @@ final class TopicWorkload extends Workload {
         Inbox inbox = inboxes.get(subscriber);
         if (delivery instanceof Gap<String> gap) {
             inbox.gaps.add(gap);
+            audit.check(
+                    "only a fault causes a gap",
+                    timeline.unlessFaultSince(Math.max(subscriber.startedAt, now() - 60_000))
+                            .applies()
+                            .getAsBoolean(),
+                    () -> subscriber + " received " + gap + " at " + now(),
+                    unless(
+                            "one of the two was joining or leaving",
+                            () -> subscriber.leftAt <= now()
+                                    || timeline.instances.stream()
+                                            .anyMatch(publisher -> gap.publisher()
+                                                            .equals(publisher.origin)
+                                                    && publisher.leftAt
+                                                            < Math.max(publisher.readyAt, subscriber.readyAt))));
         } else if (delivery instanceof Message<String> delivered) {
             Sent message = sent.get(number(delivered.value()));
             Sent previous = inbox.latest.put(message.source, message);

@@ -98,11 +98,14 @@ public final class StartOrderResolver {
         return report == null ? null : report.startedAt;
     }
 
-    /** Returns the start of a new peer if both have run for longer than a join takes, and otherwise null. */
-    public @Nullable Long hiddenSince(Origin peer, Time now) {
+    /** Returns the start of a new peer if both had run for longer than a join takes when they met, or null. */
+    public @Nullable Long hiddenSince(Origin peer, boolean isUnknown, Time now) {
         Long start = startOf(peer);
-        long shared = Math.min(ownUptime(now), millisSince(start, now));
-        return shared > Limits.FIRST_LINKS_NANOS / 1_000_000 ? start : null;
+        Long metAt = isUnknown ? Long.valueOf(now.nanos()) : neighbours.presentSince(peer);
+        if (start == null || metAt == null || joinedAt == null) {
+            return null;
+        }
+        return Math.min(metAt - start, metAt - joinedAt) > Limits.FIRST_LINKS_NANOS ? start : null;
     }
 
     public void meet(Origin member, long now) {
