@@ -274,7 +274,7 @@ class SharedCacheTest {
         late.heal();
         late.awaitMembership(Duration.ofSeconds(60));
         late.advance(LATER);
-        assertThat(journal).containsExactly("all", "all");
+        assertThat(journal).containsExactly("all", "all", "all"); // one is for the gap of the stopped member
     }
 
     @Test

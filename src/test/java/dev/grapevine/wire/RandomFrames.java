@@ -114,8 +114,9 @@ final class RandomFrames {
                 () -> new DisseminationFrame.ChunkRequest(
                         origin(), name(), number(), random.nextInt(1 << 30), random.nextInt(1 << 20)),
                 () -> new DisseminationFrame.Chunk(origin(), name(), number(), random.nextInt(1 << 30), bytes(2)),
-                () -> new Relayed(origin(), List.of(), Lane.DATA, new CallSegment(1, 2, 0, 3, List.of()), 7),
-                () -> new Relayed(origin(), listOf(this::origin), Lane.values()[random.nextInt(4)], publications(), 2),
+                () -> new Relayed(origin(), List.of(), Lane.DATA, new CallSegment(1, 2, 0, 3, List.of()), 7, 1),
+                () -> new Relayed(
+                        origin(), listOf(this::origin), Lane.values()[random.nextInt(4)], publications(), 2, 60_000),
                 () -> new AntiEntropyFrame.Operations(name(), listOf(this::operation)),
                 () -> new AntiEntropyFrame.StoreDigest(name(), context(), random.nextBoolean(), random.nextLong()),
                 () -> new AntiEntropyFrame.StoreSummary(name(), random.nextLong(), random.nextLong()),

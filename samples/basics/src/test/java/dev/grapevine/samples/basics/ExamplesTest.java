@@ -36,8 +36,8 @@ class ExamplesTest {
                         "node-2 snapshot() {colour=red}",
                         "node-0 membership() node-2 JOINED")
                 .containsSubsequence(
-                        "node-0 comparisons() writes missing here: 1, at node-2: 2",
-                        "node-0 comparisons() writes missing here: 0, at node-2: 0")
+                        "node-2 comparisons() writes missing here: 2, at node-1: 1",
+                        "node-2 comparisons() writes missing here: 0, at node-1: 0")
                 .contains(
                         "node-0 changes() colour = red, written by node-2",
                         "node-2 changes() search = on, written by node-0")
