@@ -19,7 +19,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Requests, streams and jobs in both directions survive the replacement of their link. */
-@Tag("ci")
+@Tag("full")
 class CallsAcrossLinksTest extends SecureNodes {
 
     private final BlockingHandler blocking = new BlockingHandler();
@@ -28,7 +28,6 @@ class CallsAcrossLinksTest extends SecureNodes {
     private volatile boolean resting;
 
     @Test
-    @Tag("full")
     void callsInFlightSurviveTheRenewalOfACertificate() {
         AtomicReference<TlsMaterial> own = new AtomicReference<>(signedBy(ROOT));
         Grapevine first = start(Certificates.tls(Certificates.signed(ROOT, "all"), ROOT));

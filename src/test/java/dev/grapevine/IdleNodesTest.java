@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 
 /** What whole nodes hold over RSocket on loopback while nothing happens. */
-@Tag("ci")
 @Tag("real-time")
+@Tag("full")
 class IdleNodesTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -24,8 +24,8 @@ import reactor.core.publisher.Mono;
 
 /** Leases, majorities and backpressure over TCP, with the default views. */
 @NullMarked
-@Tag("ci")
 @Tag("real-time")
+@Tag("full")
 class LargeClusterSocketTest {
 
     private static final Duration PATIENCE = Await.PATIENCE;

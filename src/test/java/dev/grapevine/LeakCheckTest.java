@@ -46,6 +46,7 @@ class LeakCheckTest {
 
     @ParameterizedTest
     @CsvSource({"here, method:here", "inAChildProcess, the process"})
+    @Tag("full")
     void aLeakedBufferFailsTheClass(String method, String owner) {
         SummaryGeneratingListener listener = new SummaryGeneratingListener();
         var request = LauncherDiscoveryRequestBuilder.request()

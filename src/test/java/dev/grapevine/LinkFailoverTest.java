@@ -66,6 +66,7 @@ class LinkFailoverTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 5, 20})
+    @Tag("full")
     void aPublisherReplacesForgottenConnectionsWhicheverSideDialledThem(int members) {
         SimulatedCluster cluster = start(members);
         for (int publisher : List.of(0, members - 1, 0, members - 1)) {
@@ -79,6 +80,7 @@ class LinkFailoverTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 5, 20})
+    @Tag("full")
     void anIdleClusterSurvivesTheLossOfAllConnections(int members) {
         SimulatedCluster cluster = start(members);
         for (int i = 0; i < members; i++) {
@@ -93,6 +95,7 @@ class LinkFailoverTest {
 
     @ParameterizedTest
     @ValueSource(ints = {3, 4, 6})
+    @Tag("full")
     void messagesAndCallsAreRelayedWhileOnlyOneMemberReachesBothSides(int members) {
         SimulatedCluster cluster = start(members);
         cluster.node(1)

@@ -29,7 +29,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Keys, certificates and links that are renewed while nodes run, over loopback. */
-@Tag("ci")
+@Tag("full")
 class LinkRenewalTest extends SecureNodes {
 
     /** The names that peers have shown in handshakes, on either side. */
@@ -122,7 +122,6 @@ class LinkRenewalTest extends SecureNodes {
     }
 
     @Test
-    @Tag("full")
     void aLinkIsRenewedBeforeThePeersCertificateEnds() {
         Instant begin = Instant.now().minusSeconds(43);
         Instant end = begin.plusSeconds(60);
@@ -140,7 +139,6 @@ class LinkRenewalTest extends SecureNodes {
     }
 
     @Test
-    @Tag("full")
     void aLinkWithoutTlsIsSecuredAsSoonAsThePeerIsTrusted() {
         AtomicReference<TlsMaterial> own =
                 new AtomicReference<>(material(Certificates.signed(Certificates.authority("other"), "all"), ROOT));
@@ -160,7 +158,6 @@ class LinkRenewalTest extends SecureNodes {
     }
 
     @Test
-    @Tag("full")
     void whoseAuthorityIsNotTrustedAnyMoreLosesItsLinks() {
         X509Bundle old = Certificates.authority("old");
         X509Bundle own = Certificates.signed(ROOT, "all");
@@ -180,7 +177,6 @@ class LinkRenewalTest extends SecureNodes {
     }
 
     @Test
-    @Tag("full")
     void filesThatCannotBeUsedAreWarnedOfOnceAndThoseFromBeforeStayInUse(@TempDir Path folder) throws IOException {
         try (Log log = new Log("dev.grapevine.transport.rsocket.TlsRotator", Level.INFO)) {
             Path certificate = folder.resolve("tls.crt");

@@ -20,6 +20,7 @@ import reactor.core.publisher.Mono;
 class ManyMapsTest extends LoopbackNodes {
 
     @Test
+    @Tag("full")
     void aMapForEachJobCostsNothingOnceItIsEmptyAndOutOfUse() {
         List<Grapevine> nodes = started(2);
         WeakReference<ReplicatedMap<String, String>> first = new WeakReference<>(job(nodes.get(0), 0));

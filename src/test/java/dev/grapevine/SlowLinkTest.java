@@ -104,6 +104,7 @@ class SlowLinkTest {
         "3, 10, 300000",
         "2, 10, 300000"
     })
+    @Tag("full")
     void aThinLinkHoldsUpAFeedOnce(int members, int mbit, int bytes) {
         SimulatedCluster cluster = start(members);
         cluster.faults().thinLink(1, mbit * MBIT);
@@ -128,6 +129,7 @@ class SlowLinkTest {
 
     @ParameterizedTest
     @CsvSource({"10, 0, 10000", "100, 0, 10000", "10000, 40, 10000", "10, 0, 1000000", "1, 0, 1000000"})
+    @Tag("full")
     void aThinOrDistantLinkDoesNotPaceABurst(int mbit, int oneWayMillis, int bytes) {
         SimulatedCluster cluster = start(3);
         cluster.faults().thinLink(1, mbit * MBIT).distantLink(1, ofMillis(oneWayMillis));
@@ -142,6 +144,7 @@ class SlowLinkTest {
 
     @ParameterizedTest
     @CsvSource({"10, 11", "10, 25", "100, 200", "1000, 20000"})
+    @Tag("full")
     void aBurstArrivesWholeOverComparableOrFastLinks(int slowerMbit, int fasterMbit) {
         SimulatedCluster cluster = start(3);
         cluster.faults().thinLink(1, slowerMbit * MBIT).thinLink(2, fasterMbit * MBIT);

@@ -125,7 +125,7 @@ class UpdateIsolationTest extends LoopbackNodes {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void anyOtherWaitForAnUpdateOfItsOwnKeyFailsOnceItLasts() {
         assertEachFails(
                 PATIENCE,

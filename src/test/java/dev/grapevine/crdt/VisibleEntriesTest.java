@@ -276,6 +276,7 @@ class VisibleEntriesTest {
     }
 
     @Test
+    @Tag("full")
     void manyEntriesThatAreOverWithinASecondAreHiddenInStepsAndLeaveNothing() {
         int count = 100_000;
         DotMap map = new DotMap();

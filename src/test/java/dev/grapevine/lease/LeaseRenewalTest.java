@@ -56,6 +56,7 @@ class LeaseRenewalTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 8})
+    @Tag("full")
     void underAllALeaderOutlastsThePauseOfAnotherMember(int members) {
         for (int seed = 0; seed < TestScale.size(3, 30); seed++) {
             SimulatedCluster cluster = ledByFirstMember(members, seed);
@@ -68,6 +69,7 @@ class LeaseRenewalTest {
     }
 
     @Test
+    @Tag("full")
     void underAllALeaderOutlastsAMemberWhosePacketsAreLost() {
         for (int seed = 0; seed < TestScale.size(3, 30); seed++) {
             SimulatedCluster cluster = ledByFirstMember(3, seed);
@@ -101,6 +103,7 @@ class LeaseRenewalTest {
     }
 
     @Test
+    @Tag("full")
     void thousandsOfLocksStayExclusiveAndAreFreeWithinTheLeaseTimeOfACrash() {
         int locks = TestScale.size(2_048, 16_384);
         SimulatedCluster cluster = start(3, 1);

@@ -88,6 +88,7 @@ class LeasesTest {
     }
 
     @Test
+    @Tag("full")
     void aLeaderKeepsOneTermAndEveryMemberSeesIt() {
         electFirstMember();
 
@@ -475,6 +476,7 @@ class LeasesTest {
     }
 
     @Test
+    @Tag("full")
     void aRequestBeyondTheLimitIsRefused() {
         electFirstMember();
         List<Disposable> waiting = IntStream.range(1, 16_384)

@@ -56,6 +56,7 @@ class LeavingMemberTest {
         "majority, 3, 3, 3, 0",
         "majority, 5, 3, 5, 0"
     })
+    @Tag("full")
     void oneOfSimultaneousCallersIsTheFirst(String rule, int members, int expected, int leaving, int refused) {
         SimulatedCluster cluster = start(members, expected);
         for (int member = 0; member < leaving; member++) {
@@ -134,6 +135,7 @@ class LeavingMemberTest {
     }
 
     @Test
+    @Tag("full")
     void aLockHasOneHolderWhileAllMembersLeaveAroundAPartition() {
         Seeds.run("lease.LeavingMemberTest", 100, seed -> {
             Random random = new Random(seed * 7_919);
@@ -193,6 +195,7 @@ class LeavingMemberTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 4, 6, 1_000})
+    @Tag("full")
     void aMemberThatHasLeftAndItsReplacementNeverBothHaveAMajority(int millis) {
         SimulatedCluster cluster = start(3, 3);
         cluster.await(cluster.node(2).leave(), SOON);

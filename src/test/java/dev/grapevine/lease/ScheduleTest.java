@@ -131,6 +131,7 @@ class ScheduleTest {
     }
 
     @Test
+    @Tag("full")
     void aRunThatHangsIsReportedWhileItRuns() {
         task = Mono::never;
         start();

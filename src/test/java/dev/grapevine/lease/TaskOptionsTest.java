@@ -141,6 +141,7 @@ class TaskOptionsTest {
 
     @ParameterizedTest
     @CsvSource({"50, 0", "70, 1"})
+    @Tag("full")
     void aTaskThatIsSwitchedOnTooLateWaitsForItsNextTime(int secondsLate, int skipped) {
         task = Mono::empty;
         schedule(0, TaskOptions.defaults());
@@ -226,6 +227,7 @@ class TaskOptionsTest {
     }
 
     @Test
+    @Tag("full")
     void runNowIsRefusedForAnUnknownTaskInAMinorityAndOnANodeThatIsNotRunning() {
         start(TaskOptions.defaults());
         assertThat(failure(leases(0).runNow("other"))).isInstanceOf(IllegalArgumentException.class);

@@ -65,6 +65,7 @@ class PromtoolTest {
     }
 
     @Test
+    @Tag("full")
     void aRollingRestartUnderLoadFiresNoAlertAndFillsThePanels() throws Exception {
         ScrapedCluster shop = new ScrapedCluster();
         shop.run(Duration.ofMinutes(1));
@@ -99,6 +100,7 @@ class PromtoolTest {
     }
 
     @Test
+    @Tag("full")
     void aPartitionFiresForTheClusterAndForTheMemberThatIsAlone() throws Exception {
         ScrapedCluster shop = new ScrapedCluster();
         shop.run(Duration.ofMinutes(1));
@@ -115,6 +117,7 @@ class PromtoolTest {
     }
 
     @Test
+    @Tag("full")
     void aSlowLinkFiresOnlyForItsMember() throws Exception {
         ScrapedCluster shop = new ScrapedCluster();
         shop.run(Duration.ofSeconds(30));

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What membership promises where the links are few: many more members than a full mesh may have. */
-@Tag("ci")
+@Tag("full")
 class FewLinksTest {
 
     private static final int MEMBERS = 400;
@@ -70,7 +70,6 @@ class FewLinksTest {
     }
 
     @Test
-    @Tag("full")
     void allAgreeOverAFewLinksEachAndACrashOfFivePerCentIsKnownToAllInASecond() {
         long seed = 1;
         CoreNetwork network = converged(seed, MEMBERS);
@@ -111,7 +110,6 @@ class FewLinksTest {
     }
 
     @Test
-    @Tag("full")
     void membersThatStartOneAfterAnotherWhileTheMeshGivesWayToFewLinksAgreeSoon() {
         for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             CoreNetwork network =
@@ -145,7 +143,6 @@ class FewLinksTest {
     }
 
     @Test
-    @Tag("full")
     void twoHalvesThatBuriedEachOtherMergeAfterTheHealThoughTheSeedsAreGone() {
         long seed = 3;
         CoreNetwork network = converged(seed, 120);
@@ -176,7 +173,6 @@ class FewLinksTest {
     }
 
     @Test
-    @Tag("full")
     void aSplitThatEndsWhileItIsFoundOutRemovesNobodyFromTheViewOfTheOwnSide() {
         for (long seed = 1; seed <= TestScale.seeds(3); seed++) {
             CoreNetwork network = converged(seed, 120);

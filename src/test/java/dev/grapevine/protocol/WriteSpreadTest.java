@@ -57,7 +57,7 @@ class WriteSpreadTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void whereThereIsNoStoreNobodyIsAskedForWrites() {
         CoreNetwork network = new CoreNetwork(1, FEW_LINKS, change -> {});
         network.start(MEMBERS, new Address[] {CoreNetwork.address(0)});

@@ -26,6 +26,7 @@ class CrashingJobTest {
 
     @ParameterizedTest
     @CsvSource({"2, 15, false", "2, 420, false", "3, 120, false", "2, 15, true", "2, 420, true", "3, 120, true"})
+    @Tag("full")
     void theDataSurvivesUntilTheJobHasEnded(int members, int restartSeconds, boolean isSent) {
         JobCluster jobs = new JobCluster(members);
         SimulatedCluster cluster = jobs.cluster;
@@ -55,6 +56,7 @@ class CrashingJobTest {
     /** A grace period of 10 s is the kill after a failed liveness probe, and one of 30 s lets the shutdown end. */
     @ParameterizedTest
     @CsvSource({"2, 30, 60, false", "2, 10, 15, false", "3, 30, 15, false", "3, 10, 60, false", "2, 30, 60, true"})
+    @Tag("full")
     void theDataSurvivesAJobThatShutsItsWorkersDown(int members, int grace, int restartSeconds, boolean isSent) {
         JobCluster jobs = new JobCluster(members);
         List<Integer> ended = submitExitingJob(jobs, grace, ends -> restartSeconds, isSent);
@@ -132,6 +134,7 @@ class CrashingJobTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
+    @Tag("full")
     void aLongJobCompletesAfterTwelveDeploysInQuickSuccession(int members) {
         JobCluster jobs = new JobCluster(members);
         jobs.work(Duration.ofMinutes(12), IntStream.range(0, members).toArray());

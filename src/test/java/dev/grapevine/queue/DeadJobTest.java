@@ -27,6 +27,7 @@ class DeadJobTest {
     }
 
     @Test
+    @Tag("full")
     void theDefaultsOutlastAnOutageOfTenMinutes() {
         workUnlessDown(1, 2);
         List<String> all = jobs.enqueue(0, 100);

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 
-@Tag("ci")
 @Tag("real-time")
+@Tag("full")
 class StoredJobHeapTest {
 
     @Test

@@ -110,7 +110,7 @@ class ServiceTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void anOverloadedResponderKeepsItsThroughputAndRefusesTheRestUnstarted() {
         await(at(1).serve(16, request -> after(200, "ok"))); // 80 requests per second
 
@@ -417,7 +417,7 @@ class ServiceTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void withPartialViewsANewHandlerIsFoundAtAMemberWhoseLinkWasJustReleased() {
         SimulatedCluster large = SimulatedCluster.builder()
                 .members(24)

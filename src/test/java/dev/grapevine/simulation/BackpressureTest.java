@@ -48,6 +48,7 @@ class BackpressureTest {
 
     @ParameterizedTest
     @CsvSource({"0, all", "1, all", "0, sequential", "1, sequential", "0, concurrent", "1, concurrent", "1, critical"})
+    @Tag("full")
     void aBurstRightAfterSubscribingRunsAtTheSubscribersPace(int node, String calls) {
         FlowScenario s = new FlowScenario(members(2));
         Topic<Bytes> topic = s.topic(0);
@@ -68,6 +69,7 @@ class BackpressureTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"mesh", "zones", "relayed", "lossy", "causal"})
+    @Tag("full")
     void severalPublishersShareTheSlowestPace(String network) {
         Seeds.run("BackpressureTest", 2, seed -> {
             SimulatedClusterBuilder builder = members(5).seed(seed);

@@ -34,6 +34,7 @@ class BadLinkSimulationTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void aMemberWithABadLinkDelaysOnlyItself(LinkFault fault) {
         Seeds.run(NAME, TestScale.size(1, 30), seed -> {
             SimulatedCluster cluster = start(seed);
@@ -49,6 +50,7 @@ class BadLinkSimulationTest {
 
     @ParameterizedTest
     @EnumSource(names = {"FORGOTTEN_CONNECTIONS", "PARTIAL_REACHABILITY"})
+    @Tag("full")
     void messagesBypassDeadConnectionsWithinThreeSecondsAndNobodyIsRemoved(LinkFault fault) {
         Seeds.run(NAME, TestScale.size(20, 100), seed -> {
             SimulatedCluster cluster = start(seed);

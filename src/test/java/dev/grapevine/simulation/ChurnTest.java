@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A small part of {@code ChurnBenchmark}: members come and go for hours, and nothing grows. */
-@Tag("ci")
+@Tag("full")
 class ChurnTest {
 
     private static final int MEMBERS = 20;

@@ -23,6 +23,7 @@ class ConfirmedOrderTest extends StateScenario {
 
     @ParameterizedTest
     @ValueSource(ints = {0, -2, -3600})
+    @Tag("full")
     void theLaterOperationWinsWhateverTheClockSays(int skewSeconds) {
         start(5, 1);
         cluster.faults().latency(Duration.ofMillis(1), Duration.ofMillis(10)).clock(4, Duration.ofSeconds(skewSeconds));
@@ -128,6 +129,7 @@ class ConfirmedOrderTest extends StateScenario {
     }
 
     @Test
+    @Tag("full")
     void aBurstIsConfirmedOverSlowLinks() {
         start(3, 1);
         cluster.faults().latency(Duration.ofMillis(150), Duration.ZERO);

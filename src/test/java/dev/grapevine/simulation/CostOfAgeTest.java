@@ -33,6 +33,7 @@ class CostOfAgeTest {
 
     @ParameterizedTest
     @CsvSource({"7, IN_MEMORY", "1000, STORED", "5000, CONCURRENT"})
+    @Tag("full")
     void aCallCostsAtMostTwiceAsMuchAsInANewCluster(int restarts, Setup setup) {
         assertIsCheap(new CallMeter(setup, restarts), restarts + " restarts");
     }
@@ -90,6 +91,7 @@ class CostOfAgeTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void aJoinWithManyTinyMapsCostsAtMostThreeTimesAsMuchAsInANewCluster(boolean keepsDirectory) {
         assertThat(bytesToJoin(1_000, keepsDirectory)).isLessThanOrEqualTo(3 * bytesToJoin(0, keepsDirectory));
     }

@@ -60,7 +60,7 @@ class DataTypeLivesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void aMemberAloneKeepsAllTypesForItself() {
         SimulatedCluster cluster = start(1);
         fill(cluster.node(0)).forEach(Mono::subscribe);

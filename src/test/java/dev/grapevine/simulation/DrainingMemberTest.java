@@ -103,6 +103,7 @@ class DrainingMemberTest {
 
     @ParameterizedTest
     @ValueSource(ints = {3, 25})
+    @Tag("full")
     void keepsItsLinksInPartialViewModeWhileItIsQuiet(int seconds) {
         Seeds.run("DrainingMemberTest", 4, seed -> {
             FlowScenario s = withPartialViews(seed);
@@ -115,6 +116,7 @@ class DrainingMemberTest {
     }
 
     @Test
+    @Tag("full")
     void replacesNeighboursThatLeaveAtTheSameTime() {
         Seeds.run("DrainingMemberTest", 4, seed -> {
             FlowScenario s = withPartialViews(seed);

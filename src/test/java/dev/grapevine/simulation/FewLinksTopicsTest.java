@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Topics among whole nodes of which each has links to a few others only: everything has to be forwarded. */
-@Tag("ci")
+@Tag("full")
 class FewLinksTopicsTest {
 
     private static final int MEMBERS = 40;

@@ -56,6 +56,7 @@ class GreetingTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void theFirstMessageAfterAHealedSplitReachesAllWhoAreShown(Kind kind) {
         Seeds.run("GreetingTest", 1, seed -> afterSplit(kind, 10, NodeSettings.DEFAULT, seed));
     }

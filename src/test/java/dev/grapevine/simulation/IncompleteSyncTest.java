@@ -85,6 +85,7 @@ class IncompleteSyncTest {
     }
 
     @Test
+    @Tag("full")
     void deploysInheritTheMarkForAnHour() {
         loseSource();
         for (int old = 1; old <= 3; old++) {

@@ -108,6 +108,7 @@ class InterestRoutingTest {
         "NORMAL, 4194304, 80, 0",
         "CRITICAL, 1000, 1, 0"
     })
+    @Tag("full")
     void aBurstRightAfterSubscribingIsNotLost(Priority priority, int length, int latencyMillis, long bandwidth) {
         start(builder(2).latency(Duration.ofMillis(latencyMillis), Duration.ofMillis(1)));
         mute("t", priority);
@@ -189,6 +190,7 @@ class InterestRoutingTest {
     }
 
     @Test
+    @Tag("full")
     void aPublisherThatStopsAtOnceStillServesAPatternOfThousandsOfMutedTopics() {
         start(builder(2));
         int rooms = 3_000;

@@ -169,7 +169,7 @@ class LargeMessagesSimulationTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void whereLinksAreFewTheyComeWholeToEveryMemberThoughFramesAreLostAndMembersDie() {
         int members = 20;
         SimulatedCluster few = SimulatedCluster.builder()

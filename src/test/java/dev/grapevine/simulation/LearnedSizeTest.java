@@ -169,6 +169,7 @@ class LearnedSizeTest {
     }
 
     @Test
+    @Tag("full")
     void membersThatWereCutOffDuringAScaleDownLearnOfIt() {
         CensusCluster at = start(7, 3, 1);
         at.cluster.partition(Set.of(0, 1), Set.of(2, 3, 4, 5, 6));
@@ -246,6 +247,7 @@ class LearnedSizeTest {
     }
 
     @Test
+    @Tag("full")
     void halfOfTheMembersCountAfterTheirCrashUntilAnOperatorRetiresThem() {
         CensusCluster at = start(6, 3, 1);
         at.crash(3, 4, 5);

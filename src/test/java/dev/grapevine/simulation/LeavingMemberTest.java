@@ -161,6 +161,7 @@ class LeavingMemberTest {
     }
 
     @Test
+    @Tag("full")
     void longJobsFinishAlthoughTwoDeploysKillEachWorkerAfterItsLeave() {
         SimulatedCluster cluster = form(1);
         Set<String> done = new HashSet<>();

@@ -16,7 +16,7 @@ import reactor.core.publisher.Flux;
 
 /** The concurrent state transfers of many maps must not overflow the outbox that they share. */
 @NullMarked
-@Tag("ci")
+@Tag("full")
 class ManyMapsSyncTest {
 
     private static final Duration LIMIT = Duration.ofMinutes(5);

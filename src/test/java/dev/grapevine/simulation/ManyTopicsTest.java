@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 
 /** A topic for each chat room or job: names that are used for a while, by the thousand, cost nothing afterwards. */
-@Tag("ci")
+@Tag("full")
 class ManyTopicsTest {
 
     private static final int NAMES = Integer.getInteger("grapevine.simulation.names", 10_000);

@@ -31,6 +31,7 @@ class NamesakeSimulationTest {
 
     @ParameterizedTest
     @CsvSource({"0, 256", "30000, 256", "0, 2", "30000, 2"})
+    @Tag("full")
     void theAddressOfACrashedMemberDoesNotLeadToAnotherDeployment(long vacantMillis, int maxPeers) {
         Seeds.run(TEST, 10, seed -> {
             SimulatedSite site = new SimulatedSite(seed, 6);

@@ -20,7 +20,7 @@ class OldClusterTest {
 
     @ParameterizedTest
     @EnumSource(names = {"MESH", "PARTIAL"})
-    @Tag("ci")
+    @Tag("full")
     void aStoreThatIsMostlyEmptyIsPrunedToo(OverlayMode mode, @TempDir Path backups) {
         SimulatedCluster cluster = OldCluster.start(
                 mode.apply(SimulatedCluster.builder().members(mode.members(5))),

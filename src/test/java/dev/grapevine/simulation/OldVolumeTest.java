@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 /** A volume returns after more stores were emptied than the default capacity for tombstones holds. */
-@Tag("ci")
+@Tag("full")
 class OldVolumeTest {
 
     private final SimulatedCluster cluster = SimulatedCluster.builder()

@@ -59,6 +59,7 @@ class PartialViewFeaturesTest {
     private SimulatedCluster cluster;
 
     @Test
+    @Tag("full")
     void aConfirmedWriteDialsAboutAsManyMembersAsItNeedsAndReleasesThem() {
         start(builder -> builder.expectedMembers(MEMBERS));
 
@@ -87,6 +88,7 @@ class PartialViewFeaturesTest {
     }
 
     @Test
+    @Tag("full")
     void callsJobsAndCreditReachAMemberThatCannotBeDialledThroughARelay() {
         start(builder -> builder);
         List<Integer> cut = distantFrom(0).limit(4).boxed().toList();
@@ -112,6 +114,7 @@ class PartialViewFeaturesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, MEMBERS})
+    @Tag("full")
     void aFrequentTaskThatFailsSkipsNoRunAndMovesToAnotherMember(int members) {
         start(builder -> builder);
         List<Integer> runners = new ArrayList<>();
@@ -131,6 +134,7 @@ class PartialViewFeaturesTest {
     }
 
     @Test
+    @Tag("full")
     void killedVotersAreRetired() {
         start(builder -> builder.expectedMembers(3));
         IntStream.range(14, MEMBERS).forEach(cluster::crash);
@@ -165,6 +169,7 @@ class PartialViewFeaturesTest {
     }
 
     @Test
+    @Tag("full")
     void fewMembersContendAlthoughAllLeadAndHaveTheSameSchedule() {
         start(builder -> builder.expectedMembers(MEMBERS));
         LeaderWorkload workload = new LeaderWorkload(cluster, Replicas.majority());
@@ -205,6 +210,7 @@ class PartialViewFeaturesTest {
     }
 
     @Test
+    @Tag("full")
     void aRequestToAllDialsMoreMembersThanFitOneRoundWithoutAPause() {
         start(builder -> builder.members(48).encoding(false));
         IntStream.range(0, 48)
@@ -217,6 +223,7 @@ class PartialViewFeaturesTest {
     }
 
     @Test
+    @Tag("full")
     void aResponderCanBeCalledFromAnyMemberOnceItHasRegistered() {
         start(builder -> builder);
 
@@ -246,6 +253,7 @@ class PartialViewFeaturesTest {
     }
 
     @Test
+    @Tag("full")
     void aSubscriberThatIsPausedUntilItsRemovalKeepsLimitingItsPublisher() {
         start(builder -> builder);
         int subscriber = distantFrom(0).findFirst().orElseThrow();
@@ -288,6 +296,7 @@ class PartialViewFeaturesTest {
 
     @ParameterizedTest
     @CsvSource({"1, false", "1, true", "12, false", "12, true"})
+    @Tag("full")
     void aTopicThatAPublisherStartsBehindAPartitionHasAGap(int cutOff, boolean isGraceful) {
         start(builder -> builder);
         Set<Integer> warned = receiversOfGapsFrom(0);
@@ -346,6 +355,7 @@ class PartialViewFeaturesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {20, 512})
+    @Tag("full")
     void evictionsWaitForAllMembersOrWarnOnceOfMaxConnections(int maxConnections) {
         start(builder -> builder.links(LinkLimits.defaults().withMaxConnections(maxConnections)));
         List<String> evicted = new ArrayList<>();

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A few members are cut off from a cluster in partial-view mode, where they had no link to most of it. */
 @NullMarked
-@Tag("ci")
+@Tag("full")
 class PartialViewPartitionTest {
 
     private static final String NAME = "PartialViewPartitionTest";
@@ -32,7 +32,6 @@ class PartialViewPartitionTest {
 
     @ParameterizedTest
     @CsvSource({"1, 30", "2, 60", "5, 60", "13, 60"})
-    @Tag("full")
     void aGroupThatIsCutOffLosesItsQuorumAndReturnsWithoutDisturbingTheOthers(int group, int removalSeconds) {
         Seeds.run(NAME, 3, seed -> cutOff(group, cluster(seed), removalSeconds));
     }

@@ -29,6 +29,7 @@ class PartialViewStartTest {
     private static final int MEMBERS = 14;
 
     @Test
+    @Tag("full")
     void allBecomeReadyAlthoughLinksCloseDuringTheirInitialSync() {
         Seeds.run("PartialViewStartTest", 20, seed -> {
             SimulatedCluster cluster =
@@ -87,6 +88,7 @@ class PartialViewStartTest {
     }
 
     @Test
+    @Tag("full")
     void majorityCallsOfEveryMemberNameMaxConnectionsIfFoundingExceedsIt() {
         SimulatedCluster cluster = builder()
                 .expectedMembers(MEMBERS)
@@ -106,6 +108,7 @@ class PartialViewStartTest {
     }
 
     @Test
+    @Tag("full")
     void schedulesNameMaxConnectionsIfFoundingExceedsIt() {
         SimulatedCluster cluster = builder()
                 .expectedMembers(MEMBERS)

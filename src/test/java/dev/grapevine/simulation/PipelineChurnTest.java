@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whole nodes that are restarted over and over: nothing grows in those that stay, in their pipelines or in the simulator. */
-@Tag("ci")
+@Tag("full")
 class PipelineChurnTest {
 
     private static final int MEMBERS = 5;

@@ -74,7 +74,7 @@ class PresenceConnectionsTest extends StateScenario {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void moreConnectionsThanWritesInFlightComeAndGoAtOnce() {
         start(2, 1);
         Presence<String, String> users = users(0);

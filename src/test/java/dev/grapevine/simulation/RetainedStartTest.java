@@ -216,7 +216,7 @@ class RetainedStartTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void aNodeHasSoManyOfThemAndAnEndedOneMakesRoom() {
         SimulatedCluster cluster = cluster(2, NodeSettings.DEFAULT);
         Flux<Message<String>> messages = news(cluster, 1).from(Start.RETAINED).messages();
@@ -234,7 +234,7 @@ class RetainedStartTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void beyondAMeshAMemberThatStartsLaterIsGivenWhatNeighboursRetainThoughTheLinksLose() {
         NodeSettings fewLinks = NodeSettings.DEFAULT.withOverlay(
                 overlay -> overlay.withMaxPeers(8).withViews(views -> views.withViews(4, 12)));

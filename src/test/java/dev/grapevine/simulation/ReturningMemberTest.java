@@ -101,6 +101,7 @@ class ReturningMemberTest {
 
     @ParameterizedTest
     @CsvSource({"256, 1, false", "256, 1, true", "256, 4, false", "5, 1, false", "5, 1, true", "5, 4, false"})
+    @Tag("full")
     void itGetsTheMessageOrAGapFromAPublisherThatStartedAndEndedMeanwhile(
             int maxPeers, int absentMembers, boolean isKilled) {
         Seeds.run(NAME, 20, seed -> {
@@ -136,6 +137,7 @@ class ReturningMemberTest {
 
     @ParameterizedTest
     @CsvSource({"256, true", "256, false", "5, true", "5, false"})
+    @Tag("full")
     void itGetsTheMessageOrAGapFromANewPublisherThatEndsDuringItsReturn(int maxPeers, boolean isKilled) {
         Seeds.run(NAME, 20, seed -> {
             SimulatedCluster cluster = settled(seed, maxPeers);

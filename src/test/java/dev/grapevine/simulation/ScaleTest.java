@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** More whole nodes than a full mesh may have; {@code ScaleBenchmark} does the same with 1,000. */
-@Tag("ci")
+@Tag("full")
 class ScaleTest {
 
     private static final int MEMBERS = 300;

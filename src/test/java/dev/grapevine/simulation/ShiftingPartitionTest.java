@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
  * Random partitions that shift without healing, while members stop, crash and start. Until the network heals, at most one
  * member ends and then one starts, which excludes the conditions under which the manual allows two majorities.
  */
-@Tag("ci")
+@Tag("full")
 class ShiftingPartitionTest {
 
     private static final int STEPS = 18;

@@ -37,6 +37,7 @@ class SilentMemberTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"plain", "large", "causal", "pattern", "replay"})
+    @Tag("full")
     void retainedMessagesArriveHoweverOftenTheCatchUpIsInterrupted(String kind) {
         Seeds.run("SilentMemberTest", 30, seed -> {
             Random random = new Random(seed);
@@ -73,6 +74,7 @@ class SilentMemberTest {
 
     @ParameterizedTest
     @CsvSource({"1, 1", "0, 0"})
+    @Tag("full")
     void theGracePeriodDoesNotEndForAnIsolatedSubscriberOrWithNothingBuffered(int isolated, int buffered) {
         FlowScenario s = scenario(3);
         Reader reader = s.read(s.topic(1), 0);
@@ -133,6 +135,7 @@ class SilentMemberTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 5})
+    @Tag("full")
     void backpressureOutlastsPausesAndPartitionsBelowTheStallTimeout(int members) {
         Seeds.run("SilentMemberTest", 20, seed -> {
             FlowScenario s =
@@ -252,6 +255,7 @@ class SilentMemberTest {
 
     @ParameterizedTest
     @CsvSource({"true, false", "false, false", "false, true"})
+    @Tag("full")
     void topicsThatBecomeIdleDuringAnOutageAreDeliveredOnce(boolean rejects, boolean wereUsed) {
         FlowScenario s = scenario(3);
         List<String> received = new ArrayList<>();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * Instances read rows of one database through caches of their own and change them, while they are killed, cut off and restarted.
  * A load or a write takes up to 4 s, and an instance may be killed after it has changed a row and before it has told anybody.
  */
-@Tag("ci")
+@Tag("full")
 class StaleCacheTest {
 
     private static final int MEMBERS = 5;

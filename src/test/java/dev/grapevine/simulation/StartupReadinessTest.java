@@ -76,6 +76,7 @@ class StartupReadinessTest {
 
     @ParameterizedTest
     @CsvSource({"3, 1", "9, 1", "3, 120", "9, 120", "20, 60", "32, 60"})
+    @Tag("full")
     void aReadyNodeKnowsAllMembersAndHasAMajority(int members, long latencyMillis) {
         Seeds.run("StartupReadinessTest", 10, seed -> {
             SimulatedCluster cluster = SimulatedCluster.builder()

@@ -31,7 +31,7 @@ class StateSimulationTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void majoritiesAndStoredStateHoldThroughSurgesAndStaleDirectories() {
         Seeds.run("StateSimulationTest", 50, seed -> new DeploymentScenario(seed, OverlayMode.MESH).run());
     }

@@ -20,7 +20,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 
 /** One of eight members is stopped for a minute while two others publish as much as the links carry. */
-@Tag("ci")
+@Tag("full")
 class StoppedMemberTest {
 
     private static final int MEMBERS = 8;

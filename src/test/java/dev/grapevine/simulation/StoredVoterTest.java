@@ -173,6 +173,7 @@ class StoredVoterTest {
     }
 
     @Test
+    @Tag("full")
     void afterAPowerCutTwoOfThreeWaitAnHourForTheThird() {
         CensusCluster at = start(3, SyncPolicy.EVERY_SECOND);
         at.cluster.faults().cutAllPower();

@@ -18,6 +18,7 @@ class SubscriptionChurnTest {
     private static final String NAME = "SubscriptionChurnTest";
 
     @Test
+    @Tag("full")
     void aSubscriberGetsWhatIsPublishedAfterItSubscribedWhileSubscriptionsComeAndGoUnderFaults() {
         Seeds.run(NAME, 100, seed -> {
             // Mode switches take several times as long.
@@ -38,6 +39,7 @@ class SubscriptionChurnTest {
     /** In these seeds, no neighbour has messages from before the switch that a subscriber is owed. */
     @ParameterizedTest
     @ValueSource(longs = {190, 230, 430})
+    @Tag("full")
     void aSwitchToPartialViewsLosesNothingThatThePublisherRetains(long seed) {
         new SubscriptionChurn(seed, Scenario.MODE_SWITCHES, Seeds.replay(NAME, seed)).play();
     }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 /** One long run, with the number of repeats that the manual leads with. */
-@Tag("ci")
+@Tag("full")
 class TaskSimulationTest {
 
     private static final int REPEATS = 3;

@@ -49,6 +49,7 @@ class ThinLinkMapTest {
         "2, 20, 125000, true",
         "3, 20, 1250000, true"
     })
+    @Tag("full")
     void aMemberCatchesUpWithFewDuplicatesAndReceivesQuietTraffic(
             int members, int maps, int bytesPerSecond, boolean joins) {
         SimulatedCluster cluster =

@@ -40,6 +40,7 @@ class ThinLinkRepairTest {
 
     @ParameterizedTest
     @CsvSource({"10000, 1", "10000, 10", "200000, 1", "200000, 10", "2000000, 1"})
+    @Tag("full")
     void aMemberThatCannotCatchUpKeepsReceivingAndGetsExactGaps(int bytes, int topics) {
         List<Reader> readers = feed(bytes, topics, 120_000_000);
         int each = 120_000_000 / bytes / topics;

@@ -37,6 +37,7 @@ class ThresholdSimulationTest {
 
     @ParameterizedTest
     @CsvSource({"24, 12, 16, 10", "24, 12, 16, 4", "24, 12, 8, 4", "24, 2, 16, 4"})
+    @Tag("full")
     void membersThatStopTogetherLoseNoMessage(int before, int after, int maxPeers, int neighbours) {
         Seeds.run(NAME, 20, seed -> {
             Run run = new Run(seed, before, maxPeers, neighbours);
@@ -67,6 +68,7 @@ class ThresholdSimulationTest {
     /** It knows too few members to leave the full mesh, while the others have not returned to it. */
     @ParameterizedTest
     @ValueSource(ints = {16, 13})
+    @Tag("full")
     void aMemberThatJoinsJustBelowTheThresholdReceivesMessagesImmediately(int remaining) {
         Seeds.run(NAME, 10, seed -> {
             Run run = new Run(seed, 18, 16, 4);

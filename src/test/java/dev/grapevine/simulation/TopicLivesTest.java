@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * <p>{@link OwedStream} says what each subscriber is owed, {@link PublishedStream} what all of them agree on. Causal order itself is
  * checked by {@code CausalPropertyTest}.
  */
-@Tag("ci")
+@Tag("full")
 class TopicLivesTest {
 
     @ParameterizedTest
@@ -23,7 +23,6 @@ class TopicLivesTest {
     /** Each of these once lost messages in silence. */
     @ParameterizedTest
     @CsvSource({"FEW_LINKS, 54", "FEW_LINKS, 56", "FEW_LINKS, 88", "SPLITS, 31"})
-    @Tag("full")
     void soItIsWhereMembersGoOverToFewLinksOrBackAndWhereTheyStopWhileCutOff(TopicLives.Kind kind, long seed) {
         play(kind, seed);
     }

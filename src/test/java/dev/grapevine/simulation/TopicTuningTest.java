@@ -99,6 +99,7 @@ class TopicTuningTest {
     }
 
     @Test
+    @Tag("full")
     void whereOneFrameInTenIsLostLossesAreFoundAndRepairedSoonerThanAtAFixedIntervalAndItIsSaidWhy() {
         SimulatedCluster fixed = cluster(NodeSettings.DEFAULT.withTuning(settings -> settings.withAdaptive(false)));
         fixed.faults().loss(0.1);

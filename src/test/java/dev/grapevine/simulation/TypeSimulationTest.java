@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Data types of whole nodes through loss, crashes and partitions. */
-@Tag("ci")
+@Tag("full")
 class TypeSimulationTest {
 
     private static final Duration LENGTH = Duration.ofSeconds(8);

@@ -52,6 +52,7 @@ class UnheardTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void whoWasCutOffIsToldThatAPublisherMayHaveSaidMore(End end) {
         Seeds.run("UnheardTest", 2, seed -> {
             for (int members : List.of(2, 3, 10)) {

@@ -57,6 +57,7 @@ class VoterRetirementTest {
     }
 
     @Test
+    @Tag("full")
     void twoMembersInACrashLoopDoNotOutvoteThreeHealthyOnes() {
         Seeds.run("VoterRetirementTest", 30, seed -> {
             CensusCluster at = new CensusCluster(cluster(5).seed(seed));

@@ -33,6 +33,7 @@ class WrongClockTest {
     /** One key has one writer, whose last write is what all have to show. */
     @ParameterizedTest
     @CsvSource({"2,1,3600", "2,2,75", "2,3,-3600", "10,4,3600", "10,5,75", "10,6,-3600", "10,7,31536000"})
+    @Tag("full")
     void nothingIsLostWhateverAClockShowsAndAllAgreeWithinSeconds(int size, long seed, long secondsAhead) {
         SimulatedCluster cluster = cluster(seed, size);
         Map<String, String> written = new HashMap<>();

@@ -85,6 +85,7 @@ class OperatorEndpointsTest {
     }
 
     @Test
+    @Tag("full")
     void theGaugeShowsARunThatWasInterruptedAfterItsLastRepeat() {
         try (ConfigurableApplicationContext context = run(TASKS + "unrestricted", "repeats=1")) {
             AtomicInteger starts = context.getBean(Application.class).starts;

@@ -93,6 +93,7 @@ class RegistryTest {
     }
 
     @Test
+    @Tag("full")
     void withPartialViewsACompletedRegistrationIsRoutedByEveryNode() {
         start(SimulatedCluster.builder()
                 .members(20)

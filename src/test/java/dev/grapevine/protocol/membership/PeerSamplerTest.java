@@ -48,6 +48,7 @@ class PeerSamplerTest {
     }
 
     @Test
+    @Tag("full")
     void withoutZonesEachCandidateIsDrawnAsOftenAtEachPlaceOfTheDraw() {
         for (long seed = 0; seed < SEEDS; seed++) {
             PeerSampler sampler = sampler("", seed, 11, "", "a", "b");
@@ -81,6 +82,7 @@ class PeerSamplerTest {
     }
 
     @Test
+    @Tag("full")
     void whateverComesAndGoesADrawIsDistinctPresentAndAsLargeAsItCanBe() {
         for (long seed = 0; seed < SEEDS; seed++) {
             SplittableRandom random = new SplittableRandom(seed);

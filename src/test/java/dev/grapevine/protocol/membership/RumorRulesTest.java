@@ -360,7 +360,7 @@ class RumorRulesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void tombstonesAreForgottenAfterTheirRetention() {
         SwimScript script = linkedTo(two);
         script.gossip(two, dead(three, 0, two));

@@ -35,7 +35,7 @@ class RumorSpreadTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void ofAHundredInAFullMeshAllHearAsSoonAsByPushPull() {
         for (News news : News.values()) {
             assertThat(meanRounds(races(100, 99, news, 0, 4, 6))).as("%s", news).isLessThan(3.92 + BAND);

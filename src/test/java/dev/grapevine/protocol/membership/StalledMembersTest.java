@@ -37,6 +37,7 @@ class StalledMembersTest {
     }
 
     @Test
+    @Tag("full")
     void whereSendsAndReceivesBlockFewOfPlainSwimsFalsePositivesAreLeftAndDetectionTakesHalfAsLong() {
         for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             Outcome plain = run(Watch.PLAIN_SWIM, Anomaly.IO, seed);

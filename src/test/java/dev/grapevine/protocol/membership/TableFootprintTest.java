@@ -22,6 +22,7 @@ class TableFootprintTest {
     }
 
     @Test
+    @Tag("full")
     void aWholeCoreOfMembershipKnowsAMemberForThirtyBytes() {
         assertThat(footprint.memberOfACore(40)).isBetween(12.0, 30.0);
     }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What holds of the views at any time, and what holds once everything is quiet, whatever went wrong before. */
-@Tag("ci")
+@Tag("full")
 class HyParViewPropertyTest {
 
     private static final ViewSettings SMALL =

@@ -89,6 +89,7 @@ class LostLinkTest extends OverlayScript {
     }
 
     @Test
+    @Tag("full")
     void theLostAreBounded() {
         join();
         for (int i = 100; i < 100 + OverlayCore.MAX_LOST + 1; i++) {

@@ -66,7 +66,7 @@ class LostMembersTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void aFewThatWereLostAreDialledEveryTenSecondsAndAThousandTogetherNoMoreOftenThanThese() {
         core.join(List.of(), false, now(), effects::add);
         for (int i = 100; i < 116; i++) {
@@ -87,7 +87,7 @@ class LostMembersTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void aSeedIsDialledAtTheSamePaceHoweverManyWereLost() {
         Address seed = new Address("seed", 1);
         core.join(List.of(seed), false, now(), effects::add);

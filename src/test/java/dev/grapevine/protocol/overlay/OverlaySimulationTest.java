@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The published figures of HyParView in small; {@code OverlayBenchmark} prints them for 10,000 members. */
-@Tag("ci")
+@Tag("full")
 class OverlaySimulationTest {
 
     private static final int MEMBERS = 600;

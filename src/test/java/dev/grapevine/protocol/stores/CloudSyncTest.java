@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Two members hold thousands of operations of a dead origin, which took the operations before them to its grave. */
-@Tag("ci")
+@Tag("full")
 class CloudSyncTest {
 
     private static final Origin DEAD = member(9);

@@ -158,7 +158,7 @@ class FrameRejectionTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void storesBeyondTheLimit() {
         for (int i = 1; i < 65_536; i++) {
             assertThat(rejections(at.receive(PEER, new Operations("s" + i, List.of(put(PEER, 1, 0, "k", "x"))))))

@@ -107,6 +107,7 @@ class JournalReplayTest {
     }
 
     @Test
+    @Tag("full")
     void acrossPruningAndTheReturnOfABackupWithAnotherPrunedHistory() {
         List<Cluster> clusters = forSeeds(10, cluster -> {
             cluster.restartInTurn(12);

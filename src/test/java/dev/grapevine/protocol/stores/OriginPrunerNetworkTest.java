@@ -21,6 +21,7 @@ class OriginPrunerNetworkTest {
     private static final OriginPruner.Limits FEW = new OriginPruner.Limits(24, 12);
 
     @Test
+    @Tag("full")
     void whileMembersRestartAllTheTimeNothingIsLostNorComesBackAndContextsStayShort() {
         int forgotten = 0;
         for (long seed = 0; seed < SEEDS; seed++) {
@@ -118,6 +119,7 @@ class OriginPrunerNetworkTest {
     }
 
     @Test
+    @Tag("full")
     void aMemberOfTheFirstReleaseThatJoinsAfterwardsIsFilledAndWritesAndNothingMoreIsForgotten() {
         for (long seed = 0; seed < SEEDS; seed++) {
             CoreNetwork net = new CoreNetwork(4, AntiEntropySettings.DEFAULT, FEW, new SplittableRandom(seed));

@@ -104,6 +104,7 @@ class OriginPrunerTest {
     }
 
     @Test
+    @Tag("full")
     void contextsStayAsTheyAreHoweverManyMembersComeAndGo() {
         int restarts = Integer.getInteger("restarts", 1_000);
         ForgettingWorld world = new ForgettingWorld(1, 200, false);

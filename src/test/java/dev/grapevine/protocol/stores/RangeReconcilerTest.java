@@ -46,6 +46,7 @@ class RangeReconcilerTest {
     }
 
     @Test
+    @Tag("full")
     void aThousandScatteredDifferencesCostLessThanAMegabyteAndEightRoundTrips() {
         ComparedStates states = ComparedStates.equal(200_000, new SplittableRandom(5));
         states.differ(1000);

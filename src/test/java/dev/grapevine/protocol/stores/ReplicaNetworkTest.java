@@ -18,6 +18,7 @@ class ReplicaNetworkTest {
     private static final long DEADLINE_MILLIS = 60_000;
 
     @Test
+    @Tag("full")
     void afterLossDuplicationReorderingPartitionsAndRestartsAllReplicasAreEqualByTheDeadline() {
         long transfers = 0;
         for (long seed = 0; seed < TestScale.seeds(400); seed++) {
@@ -27,6 +28,7 @@ class ReplicaNetworkTest {
     }
 
     @Test
+    @Tag("full")
     void logsTooSmallForTheOutageMakeStateTransfersThatEndTheSame() {
         long transfers = 0;
         for (long seed = 1000; seed < 1000 + TestScale.seeds(100); seed++) {
@@ -108,6 +110,7 @@ class ReplicaNetworkTest {
     }
 
     @Test
+    @Tag("full")
     void whatWasRemovedInAPartitionStaysRemovedAfterItWithAndWithoutAStateTransfer() {
         for (long logBytes : new long[] {0, 1 << 20}) {
             for (long seed = 0; seed < 50; seed++) {

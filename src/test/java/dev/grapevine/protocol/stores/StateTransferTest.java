@@ -94,6 +94,7 @@ class StateTransferTest {
     }
 
     @Test
+    @Tag("full")
     void moreConcurrentWritesOfOneKeyThanAChunkHoldsEntriesTravelInSeveralChunks() {
         Fixture from = new Fixture(settings(0, 1 << 20, 100, 10));
         from.linkUp(PEER);

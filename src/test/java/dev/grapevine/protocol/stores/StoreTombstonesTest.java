@@ -38,7 +38,7 @@ class StoreTombstonesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void whatHoldsNothingIsLetGoEverywhereAndTakesNoPlace() {
         CoreNetwork network = network(3, 1);
         network.maxLatencyMillis = 1; // links keep the order

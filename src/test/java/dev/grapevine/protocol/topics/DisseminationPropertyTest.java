@@ -45,6 +45,7 @@ class DisseminationPropertyTest {
     }
 
     @Test
+    @Tag("full")
     void whereLinksAreFewEveryMemberIsGivenWhatIsRetainedOnceInOrderAndToldOfTheRest() {
         forEachSeed(
                 120,
@@ -57,6 +58,7 @@ class DisseminationPropertyTest {
     }
 
     @Test
+    @Tag("full")
     void largeMessagesAreGivenWholeOnceInOrderAmongTheOthers() {
         forEachSeed(
                 50,

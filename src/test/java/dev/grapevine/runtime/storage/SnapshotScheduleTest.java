@@ -68,6 +68,7 @@ class SnapshotScheduleTest {
     }
 
     @Test
+    @Tag("full")
     void theDiskUseShrinksAfterAMassRemoval() {
         assertThat(write(64, LARGE)).isGreaterThan(100 * MIB);
         write(64, null);

@@ -100,6 +100,7 @@ class CounterModelTest {
     }
 
     @Test
+    @Tag("full")
     void randomHistoriesMatchTheModelAndTheValueThatOlderMembersRead() {
         for (int seed = 1; seed <= TestScale.seeds(300); seed++) {
             Random random = new Random(seed);
@@ -168,6 +169,7 @@ class CounterModelTest {
     }
 
     @Test
+    @Tag("full")
     void concurrentPeriodicResetsWriteLittleAndKeepFewSiblings() {
         List<Member> members = List.of(new Member(1, 200), new Member(2, 200), new Member(3, 200));
         int starts = 1000;

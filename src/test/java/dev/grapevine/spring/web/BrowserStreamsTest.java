@@ -114,6 +114,7 @@ class BrowserStreamsTest {
     }
 
     @Test
+    @Tag("full")
     void aCursorStaysValidForHoursOnAQuietTopicButNotOnceItsMessagesHaveExpired() {
         Browser<String> browser = site.open(site.news(0));
         site.publish(1, "a");

@@ -75,6 +75,7 @@ class OperationLogTest {
     }
 
     @Test
+    @Tag("full")
     void returnsExactlyTheAppendedOperationsOfARangeWhateverTheirOrderOfArrival() {
         for (long seed = 0; seed < 200; seed++) {
             SplittableRandom random = new SplittableRandom(seed);

@@ -36,6 +36,7 @@ class BroadcastTreeTest {
     }
 
     @Test
+    @Tag("full")
     void aSteadyTreeGivesEveryMemberEachMessageOnceWhetherOneOrSeveralPublish() {
         for (int publishers : new int[] {1, 5}) {
             for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
@@ -58,6 +59,7 @@ class BroadcastTreeTest {
     }
 
     @Test
+    @Tag("full")
     void betweenRegionsMessagesTakeTheShorterWaysOnceTheLinksAreMeasured() {
         for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             TreeCosts.Cost cost = steady(simulation(seed, Distances.REGIONS), 3, 10);
