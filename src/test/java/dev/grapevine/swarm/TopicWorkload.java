@@ -147,6 +147,7 @@ final class TopicWorkload extends Workload {
         Inbox inbox = inboxes.get(subscriber);
         if (delivery instanceof Gap<String> gap) {
             inbox.gaps.add(gap);
+            long linking = run.hasPartialViews() ? 1_000 : 0; // a ready member may still be choosing its neighbours
             audit.check(
                     "only a fault causes a gap",
                     timeline.unlessFaultSince(Math.max(subscriber.startedAt, now() - 60_000))
@@ -157,10 +158,11 @@ final class TopicWorkload extends Workload {
                             "one of the two was joining or leaving",
                             () -> subscriber.leftAt <= now()
                                     || timeline.instances.stream()
-                                            .anyMatch(publisher -> gap.publisher()
-                                                            .equals(publisher.origin)
-                                                    && publisher.leftAt
-                                                            < Math.max(publisher.readyAt, subscriber.readyAt))));
+                                            .anyMatch(
+                                                    publisher -> gap.publisher().equals(publisher.origin)
+                                                            && publisher.leftAt
+                                                                    < Math.max(publisher.readyAt, subscriber.readyAt)
+                                                                            + linking)));
         } else if (delivery instanceof Message<String> delivered) {
             Sent message = sent.get(number(delivered.value()));
             Sent previous = inbox.latest.put(message.source, message);
