@@ -107,6 +107,7 @@ class RetryOptionsTest {
     }
 
     @Test
+    @Tag("full")
     void aRetryTimeAloneIsNotCutShortByTheDefaultAttempts() {
         Duration time = Duration.ofSeconds(20 * 60 + 30);
 

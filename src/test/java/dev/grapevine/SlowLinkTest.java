@@ -250,6 +250,7 @@ class SlowLinkTest {
     }
 
     @Test
+    @Tag("full")
     void aPublisherOnAThinLinkIsSlowedAndLosesNothing() {
         SimulatedCluster cluster = start(4);
         cluster.faults().thinLink(0, 20 * MBIT);
@@ -276,6 +277,7 @@ class SlowLinkTest {
 
     @ParameterizedTest
     @ValueSource(ints = {10_000, 200_000})
+    @Tag("full")
     void aLaggingMemberLosesNothingOfATopicWithBackpressure(int bytes) {
         SimulatedCluster cluster = start(3);
         cluster.faults().thinLink(1, 10 * MBIT);

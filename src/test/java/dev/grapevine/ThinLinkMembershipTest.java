@@ -57,6 +57,7 @@ class ThinLinkMembershipTest {
 
     @ParameterizedTest
     @CsvSource({"3, 0", "3, 1", "5, 1"})
+    @Tag("full")
     void aMemberStaysWhileAllItsConnectionsAreBacklogged(int members, int thin) {
         SimulatedCluster cluster = startBurst(members, thin);
         var map = cluster.node(0).map("burst", Codecs.utf8());

@@ -80,6 +80,7 @@ class ContentHashTest {
     }
 
     @Test
+    @Tag("full")
     void aMillionEntriesThatDifferByLittleHaveAMillionHashes() {
         Set<Long> hashes = new HashSet<>();
         for (int i = 0; i < 1_000_000; i++) {

@@ -54,6 +54,7 @@ class TreeEditorTest {
     private record Version(SortedTree<Value> tree, NavigableMap<Bytes, Value> model) {}
 
     @Test
+    @Tag("full")
     void everyVersionMatchesASortedMapWhateverIsEditedLater() {
         Seeds.run("TreeEditorTest", 120, seed -> {
             Workload workload = new Workload(seed);

@@ -421,6 +421,7 @@ class LeasesTest {
     }
 
     @Test
+    @Tag("full")
     void usedNamesLeaveNothingBehindAndTheirTokensStillRise() {
         cluster.faults().clock(0, ofMinutes(30));
         at(2).holder("a");

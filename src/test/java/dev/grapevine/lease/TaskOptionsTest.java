@@ -113,6 +113,7 @@ class TaskOptionsTest {
 
     @ParameterizedTest
     @CsvSource({"0, 2, 600", "2, 0, 600", "2, 2, 5"})
+    @Tag("full")
     void aRepeatNeedsTheOptionOnBothMembersAndMustNotBeTooLate(int first, int second, int lateness) {
         schedule(0, TaskOptions.defaults().withMaxRepeats(first));
         awaitStarts(1);

@@ -243,6 +243,7 @@ class MisbehaviourTest {
     }
 
     @Test
+    @Tag("full")
     void whoFetchesLargeMessagesAsFastAsItIsServedKeepsItsLink() {
         step(new Input.Publish(NEWS, List.of(Bytes.wrap(new byte[100_000]))));
         int requests = 0;

@@ -73,6 +73,7 @@ class CrashingJobTest {
     }
 
     @Test
+    @Tag("full")
     void theDataSurvivesAnExitingJobWhileRestartsBackOff() {
         JobCluster jobs = new JobCluster(2);
         List<Integer> ended = submitExitingJob(jobs, 30, ends -> ends <= 2 ? 40 : 420, false);

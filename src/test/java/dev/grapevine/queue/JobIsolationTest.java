@@ -75,6 +75,7 @@ class JobIsolationTest {
     }
 
     @Test
+    @Tag("full")
     void anUndecodableJobIsDescribedAsEarlierReleasesExpect() {
         await(cluster.node(1).queue("kinds", JsonCodec.of(OldKind.class)).work(job -> take(30)));
         WorkQueue<NewKind> kinds = cluster.node(0)

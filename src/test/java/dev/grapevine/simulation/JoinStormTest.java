@@ -30,6 +30,7 @@ class JoinStormTest {
     }
 
     @Test
+    @Tag("full")
     void fiftyThatStartWithinFiveSecondsSeeFewSizesToo() {
         for (long seed = 1; seed <= TestScale.seeds(4); seed++) {
             Result result = JoinStorm.run(50, Duration.ofSeconds(5), QUIET, seed);

@@ -289,6 +289,7 @@ class LearnedSizeTest {
     }
 
     @Test
+    @Tag("full")
     void aReplacementWinsOverWhatTheSmallerSideRecordedMeanwhile() {
         CensusCluster at = start(5, 3, 1);
         at.stop(3, 4);

@@ -77,6 +77,7 @@ class PartialViewFeaturesTest {
     }
 
     @Test
+    @Tag("full")
     void aMajorityWriteDialsFurtherMembersWhileSomeArePaused() {
         start(builder -> builder.expectedMembers(MEMBERS));
         flow.time(map(0).put("k", "before", Replicas.majority(), LIMIT));
@@ -154,6 +155,7 @@ class PartialViewFeaturesTest {
     }
 
     @Test
+    @Tag("full")
     void callsThatNeedTooManyLinksNameMaxConnections() {
         start(builder -> builder.links(LinkLimits.defaults().withMaxConnections(20)));
 
@@ -199,6 +201,7 @@ class PartialViewFeaturesTest {
     }
 
     @Test
+    @Tag("full")
     void theFirstCallOfAMemberFindsAllResponders() {
         start(builder -> builder);
         all().skip(1).forEach(member -> flow.time(service(member).serve(request -> Mono.just("pong"))));
@@ -239,6 +242,7 @@ class PartialViewFeaturesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, MEMBERS - 1})
+    @Tag("full")
     void subscribersWithBackpressureLimitADistantPublisherFromItsFirstMessage(int subscribers) {
         start(builder -> builder);
         List<Reader> readers = distantFrom(0)
@@ -268,6 +272,7 @@ class PartialViewFeaturesTest {
     }
 
     @Test
+    @Tag("full")
     void aSubscriberThatIsPausedWithoutALinkLimitsALaterBurst() {
         start(builder -> builder);
         int subscriber = distantFrom(0).findFirst().orElseThrow();
@@ -281,6 +286,7 @@ class PartialViewFeaturesTest {
     }
 
     @Test
+    @Tag("full")
     void aKilledMemberWithoutALinkCausesNoGapOnOtherTopicsAndLimitsNoBurst() {
         start(builder -> builder);
         int killed = distantFrom(0).findFirst().orElseThrow();
@@ -333,6 +339,7 @@ class PartialViewFeaturesTest {
     }
 
     @Test
+    @Tag("full")
     void requestsAndKeyedJobsThatNeedTooManyLinksNameMaxConnections() {
         start(builder -> builder.links(LinkLimits.defaults().withMaxConnections(18)));
         all().forEach(member -> flow.time(service(member).serve(request -> Mono.never())));

@@ -23,13 +23,12 @@ import reactor.core.publisher.Mono;
 
 /** All members of a cluster that is too large for a full mesh start together. */
 @NullMarked
-@Tag("ci")
+@Tag("full")
 class PartialViewStartTest {
 
     private static final int MEMBERS = 14;
 
     @Test
-    @Tag("full")
     void allBecomeReadyAlthoughLinksCloseDuringTheirInitialSync() {
         Seeds.run("PartialViewStartTest", 20, seed -> {
             SimulatedCluster cluster =
@@ -88,7 +87,6 @@ class PartialViewStartTest {
     }
 
     @Test
-    @Tag("full")
     void majorityCallsOfEveryMemberNameMaxConnectionsIfFoundingExceedsIt() {
         SimulatedCluster cluster = builder()
                 .expectedMembers(MEMBERS)
@@ -108,7 +106,6 @@ class PartialViewStartTest {
     }
 
     @Test
-    @Tag("full")
     void schedulesNameMaxConnectionsIfFoundingExceedsIt() {
         SimulatedCluster cluster = builder()
                 .expectedMembers(MEMBERS)

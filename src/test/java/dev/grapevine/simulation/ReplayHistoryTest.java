@@ -245,6 +245,7 @@ class ReplayHistoryTest {
     }
 
     @Test
+    @Tag("full")
     void aPatternReplaysManyTopicsInOrderWithoutARoundTripForEach() {
         SimulatedCluster cluster = start(builder(3, 1).latency(Duration.ofMillis(30), Duration.ofMillis(2)));
         List<Object> written = new ArrayList<>();

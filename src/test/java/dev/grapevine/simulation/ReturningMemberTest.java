@@ -35,6 +35,7 @@ class ReturningMemberTest {
 
     @ParameterizedTest
     @ValueSource(ints = {256, 5})
+    @Tag("full")
     void theOthersDoNotSuspectEachOtherWhenAPausedMemberResumes(int maxPeers) {
         Seeds.run(NAME, 5, seed -> {
             SimulatedCluster cluster = settled(seed, maxPeers);

@@ -107,6 +107,7 @@ class SeedRegistryTest {
 
     @ParameterizedTest
     @EnumSource(names = {"FAILING", "HANGING", "EMPTY"})
+    @Tag("full")
     void anOutageNeitherSplitsTheClusterNorMakesANewNodeReadyAlone(State outage) {
         List<Grapevine> running = startCluster();
         connections.forEach(connection -> connection.state = outage);
@@ -228,6 +229,7 @@ class SeedRegistryTest {
 
     @ParameterizedTest
     @EnumSource(names = {"NANOS", "SECONDS"})
+    @Tag("full")
     void ofInstancesThatStartTogetherWithTheSameAddressOneBecomesReady(ChronoUnit unit) {
         resolution = unit;
         for (int millis : new int[] {0, 1, 300, 4_900}) {

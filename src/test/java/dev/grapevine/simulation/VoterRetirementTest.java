@@ -126,6 +126,7 @@ class VoterRetirementTest {
     }
 
     @Test
+    @Tag("full")
     void aRollingDeployGivesOneHalfOfASplitNoMajority() {
         CensusCluster at = new CensusCluster(cluster(6));
         Set<Integer> other = Set.of(3, 4, 5);
@@ -180,6 +181,7 @@ class VoterRetirementTest {
 
     @ParameterizedTest
     @CsvSource({"3, true", "3, false", "6, true", "6, false"})
+    @Tag("full")
     void aRollingDeployCanSwitchOnExpectedMembers(int size, boolean surges) {
         SimulatedClusterBuilder builder = SimulatedCluster.builder().members(size);
         CensusCluster at = new CensusCluster(builder);

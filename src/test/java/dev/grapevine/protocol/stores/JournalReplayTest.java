@@ -131,6 +131,7 @@ class JournalReplayTest {
     }
 
     @Test
+    @Tag("full")
     void acrossTheExpiryOfEntriesUntilTheJournalIsSilent() {
         forSeeds(10, cluster -> {
             for (int i = 0; i < 50; i++) {

@@ -45,6 +45,7 @@ class ReplicaNetworkTest {
     }
 
     @Test
+    @Tag("full")
     void storesThatForgetMembersInTheMidstOfItConvergeTheSame() {
         for (long seed = 3000; seed < 3000 + TestScale.seeds(100); seed++) {
             heals(seed, AntiEntropySettings.DEFAULT, new OriginPruner.Limits(6, 3));

@@ -212,6 +212,7 @@ class StaleVolumeTest {
 
     /** Every volume returns in the end, so exactly the entries that nobody has removed must remain. */
     @Test
+    @Tag("full")
     void afterRandomHistoriesExactlyTheEntriesThatNobodyRemovedRemain() {
         for (int seed = 0; seed < TestScale.seeds(10); seed++) {
             net = network(new OriginPruner.Limits(8192, 4096, 400), seed);

@@ -11,7 +11,7 @@ import java.util.function.LongConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("ci")
+@Tag("full")
 class DisseminationPropertyTest {
 
     /** The longest pause between digests, the longest between requests, and some for the round trips. */
@@ -45,7 +45,6 @@ class DisseminationPropertyTest {
     }
 
     @Test
-    @Tag("full")
     void whereLinksAreFewEveryMemberIsGivenWhatIsRetainedOnceInOrderAndToldOfTheRest() {
         forEachSeed(
                 120,
@@ -58,7 +57,6 @@ class DisseminationPropertyTest {
     }
 
     @Test
-    @Tag("full")
     void largeMessagesAreGivenWholeOnceInOrderAmongTheOthers() {
         forEachSeed(
                 50,

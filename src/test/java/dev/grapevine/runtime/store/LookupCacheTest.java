@@ -132,7 +132,7 @@ class LookupCacheTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void noReaderFindsAnOldValueAfterANewOne() throws Exception {
         int keys = 500; // enough for the table to grow while they are read
         fill(keys, LookupCacheTest::key);

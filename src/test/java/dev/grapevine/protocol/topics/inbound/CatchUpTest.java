@@ -58,6 +58,7 @@ class CatchUpTest {
 
     @ParameterizedTest
     @CsvSource({"true, 1", "false, 1", "true, 20"})
+    @Tag("full")
     void afterEverySecondFrameWasLostForTwoSecondsAReaderCatchesUp(boolean oneByOne, long delayMillis) {
         LiveStream stream = new LiveStream(20, oneByOne, delayMillis);
         stream.run(1_000);

@@ -121,6 +121,7 @@ class BroadcastTreeTest {
     }
 
     @Test
+    @Tag("full")
     void whatEachLinkLosesNowAndThenIsRepairedWithinSeconds() {
         TreeSimulation simulation = simulation(1, Distances.MIXED);
         simulation.publish(3, 10, 2);

@@ -173,6 +173,7 @@ class LivePageTest {
 
     @Test
     @Order(6)
+    @Tag("full")
     void theJobsOfAnIsolatedInstanceAreRetriedByTheOthers() throws IOException {
         browser.switchTo().window(firstTab);
         browser.findElement(By.id("submit-jobs")).click();
@@ -214,6 +215,7 @@ class LivePageTest {
 
     @Test
     @Order(8)
+    @Tag("full")
     void aPageWhoseOwnInstanceIsKilledSaysSoAndRecoversWithIt() throws Exception {
         browser.switchTo().window(secondTab);
         await("the stream", () -> linkState().equals("live"));
@@ -270,6 +272,7 @@ class LivePageTest {
 
     @Test
     @Order(10)
+    @Tag("full")
     void theLinksOfASlowInstanceLagWhileTheOthersCarryOn() throws IOException {
         browser.switchTo().window(firstTab);
         // A link that has never been fast counts as distant, and does not lag.
