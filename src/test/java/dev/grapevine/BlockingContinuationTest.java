@@ -80,6 +80,7 @@ class BlockingContinuationTest extends LoopbackNodes {
     }
 
     @Test
+    @Tag("full")
     void sourcesOfPutAllCanBlockOnWrites() {
         int last = 1_100; // beyond the first request, so that an answer thread asks for it
         assertAllComplete(key -> orders.putAll(Flux.range(0, last + 1).map(i -> {

@@ -19,8 +19,8 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** An application that was undeployed leaves no thread behind, which would hold its class loader. */
-@Tag("ci")
 @Tag("real-time")
+@Tag("full")
 class ClassLoaderTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(10);

@@ -104,7 +104,7 @@ class PartialViewSocketTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void aShrinkingClusterLosesNothingAndReturnsToAFullMesh() {
         Node source = nodes.get(1);
         sendThroughRelays(source);

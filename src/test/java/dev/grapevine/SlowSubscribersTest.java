@@ -92,6 +92,7 @@ class SlowSubscribersTest {
     }
 
     @Test
+    @Tag("full")
     void aStopWarnsOfMessagesThatSubscribersHaveNotTaken() {
         topic.messages().concatMap(message -> Mono.never()).subscribe();
         publish(10);

@@ -62,6 +62,7 @@ class StuckSubscriberTest {
     }
 
     @Test
+    @Tag("full")
     void whatIsOpenWhenTheNodeStopsEndsBesideIt() {
         AtomicInteger ended = new AtomicInteger();
         List<Mono<Void>> ends = new ArrayList<>();

@@ -68,6 +68,7 @@ class PostgresSeedsTest extends DatabaseContract {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void aNodeThatStartsDuringAnOutageIsReadyOnlyOnceItHasSynced(Api api) {
         Grapevine running = node(api);
         running.start().then(running.ready()).block(PATIENCE);
@@ -174,6 +175,7 @@ class PostgresSeedsTest extends DatabaseContract {
     }
 
     @Test
+    @Tag("full")
     void aLockedTableDoesNotBlockTheThreadIndefinitely() throws SQLException {
         try (Connection locker = connect();
                 Statement statement = locker.createStatement()) {

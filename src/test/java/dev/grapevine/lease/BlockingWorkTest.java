@@ -70,7 +70,7 @@ class BlockingWorkTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @Tag("ci")
+    @Tag("full")
     void cancelledBlockingWorkIsInterruptedAndKeepsItsLeasesUntilItReturns(boolean isNested) {
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch interrupted = new CountDownLatch(1);

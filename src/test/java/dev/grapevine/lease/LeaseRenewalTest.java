@@ -22,7 +22,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 @NullMarked
-@Tag("ci")
+@Tag("full")
 class LeaseRenewalTest {
 
     private final List<Lease> granted = new ArrayList<>();
@@ -56,7 +56,6 @@ class LeaseRenewalTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 8})
-    @Tag("full")
     void underAllALeaderOutlastsThePauseOfAnotherMember(int members) {
         for (int seed = 0; seed < TestScale.size(3, 30); seed++) {
             SimulatedCluster cluster = ledByFirstMember(members, seed);
@@ -69,7 +68,6 @@ class LeaseRenewalTest {
     }
 
     @Test
-    @Tag("full")
     void underAllALeaderOutlastsAMemberWhosePacketsAreLost() {
         for (int seed = 0; seed < TestScale.size(3, 30); seed++) {
             SimulatedCluster cluster = ledByFirstMember(3, seed);
@@ -103,7 +101,6 @@ class LeaseRenewalTest {
     }
 
     @Test
-    @Tag("full")
     void thousandsOfLocksStayExclusiveAndAreFreeWithinTheLeaseTimeOfACrash() {
         int locks = TestScale.size(2_048, 16_384);
         SimulatedCluster cluster = start(3, 1);

@@ -211,6 +211,7 @@ class TaskOptionsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void anInterruptedManualRunFailsItsCallAndIsRepeated(boolean isStopped) {
         start(REPEATING);
         Flux<ScheduledRun> call = leases(0).runNow("task").cache();

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the bytes of calls and joins in an old cluster with those in a new one. */
 @NullMarked
-@Tag("ci")
+@Tag("full")
 class CostOfAgeTest {
 
     private static final Duration DEADLINE = Duration.ofMinutes(2);
@@ -33,14 +33,12 @@ class CostOfAgeTest {
 
     @ParameterizedTest
     @CsvSource({"7, IN_MEMORY", "1000, STORED", "5000, CONCURRENT"})
-    @Tag("full")
     void aCallCostsAtMostTwiceAsMuchAsInANewCluster(int restarts, Setup setup) {
         assertIsCheap(new CallMeter(setup, restarts), restarts + " restarts");
     }
 
     @ParameterizedTest
     @EnumSource
-    @Tag("full")
     void theBoundHoldsAtEveryAge(Setup setup) {
         for (int restarts : List.of(1, 3, 7, 15, 30, 60, 130, 1_000, 5_000)) {
             aCallCostsAtMostTwiceAsMuchAsInANewCluster(restarts, setup);
@@ -58,7 +56,6 @@ class CostOfAgeTest {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("full")
     void theBoundHoldsWhileAnOldClusterAgesFurther(Setup setup) {
         CallMeter meter = new CallMeter(setup, 1_000);
         for (int replacements : List.of(1, 2, 5, 40)) {
@@ -69,7 +66,6 @@ class CostOfAgeTest {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("full")
     void theBoundHoldsAcrossThePruningLimit(Setup setup, @TempDir Path backups) {
         CallMeter meter = new CallMeter(setup, OldCluster.PRUNING_LIMIT - 6);
         assertIsCheap(meter, "just below the limit");
@@ -83,7 +79,6 @@ class CostOfAgeTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @Tag("full")
     void theBoundHoldsAtTheMomentOfAnExit(boolean isKilled) {
         assertThat(new CallMeter(Setup.STORED, 5_000).bytesAroundAnExit(isKilled))
                 .isLessThanOrEqualTo(2 * new CallMeter(Setup.STORED, 0).bytesAroundAnExit(isKilled));
@@ -91,7 +86,6 @@ class CostOfAgeTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @Tag("full")
     void aJoinWithManyTinyMapsCostsAtMostThreeTimesAsMuchAsInANewCluster(boolean keepsDirectory) {
         assertThat(bytesToJoin(1_000, keepsDirectory)).isLessThanOrEqualTo(3 * bytesToJoin(0, keepsDirectory));
     }

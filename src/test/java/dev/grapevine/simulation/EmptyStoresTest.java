@@ -53,6 +53,7 @@ class EmptyStoresTest extends StateScenario {
     }
 
     @Test
+    @Tag("full")
     void aReadyReplacementHasEveryPageOfTheEmptyStores() {
         start(3, 1);
         cluster.stop(1);

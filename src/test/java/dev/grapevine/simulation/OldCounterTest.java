@@ -52,6 +52,7 @@ class OldCounterTest extends StateScenario {
     }
 
     @Test
+    @Tag("full")
     void resetsThatExceedAnEntrySurviveAPartitionARestartAndAJoin() {
         resetOnBothSidesOfAPartition(12_000);
     }

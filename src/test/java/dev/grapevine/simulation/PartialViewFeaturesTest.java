@@ -187,6 +187,7 @@ class PartialViewFeaturesTest {
     }
 
     @Test
+    @Tag("full")
     void keyedJobsOfDifferentSendersRunInOrderWithoutWaitingForATimeout() {
         start(builder -> builder);
         List<String> done = new ArrayList<>();

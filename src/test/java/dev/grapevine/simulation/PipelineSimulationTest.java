@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * Whole nodes, pipelines and wire format and all, through loss, a crash and a partition. In every fourth seed the
  * partition lasts so long that the members on its sides remove each other, and have to find each other again.
  */
-@Tag("ci")
+@Tag("full")
 class PipelineSimulationTest {
 
     private static final Duration LENGTH = Duration.ofSeconds(6);

@@ -25,7 +25,7 @@ class StateSimulationTest {
     private static final Duration PAUSE = Duration.ofMillis(300);
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void confirmedOperationsKeepTheirOrderAndEmptiedStoresStayEmpty() {
         Seeds.run("StateSimulationTest", 100, seed -> new Scenario(seed, OverlayMode.MESH).run());
     }

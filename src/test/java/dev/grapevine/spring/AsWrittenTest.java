@@ -81,6 +81,7 @@ class AsWrittenTest {
     }
 
     @Test
+    @Tag("full")
     void valuesOfEveryTypeMayBeQuoted() {
         try (ConfigurableApplicationContext context = run(
                 "GRAPEVINE_CLUSTER=orders",

@@ -137,6 +137,7 @@ class GrapevineTlsTest {
     }
 
     @Test
+    @Tag("full")
     void aBundleThatIsReloadedIsUsedByTheRunningNode(CapturedOutput output) {
         X509Bundle other = Certificates.authority("other");
         secured(Certificates.signed(ROOT, "orders"))
@@ -302,6 +303,7 @@ class GrapevineTlsTest {
         "enabled-protocols, TLSv1.3, TLSv1.2, protocol versions",
         "ciphers, TLS_AES_256_GCM_SHA384, TLS_AES_128_GCM_SHA256, cipher suites"
     })
+    @Tag("full")
     void theOptionsOfABundleApply(String option, String enabled, String other, String cause) {
         ApplicationContextRunner restricted = secured(Certificates.signed(ROOT, "orders"))
                 .withPropertyValues(PEM + "options." + option + "=" + enabled);

@@ -51,6 +51,7 @@ class FailingDiskTest extends StoredNodes {
 
     @ParameterizedTest
     @CsvSource({"APPEND, No space left on device", "SYNC, Input/output error"})
+    @Tag("full")
     void byDefaultWritesSucceedAndTheStatusReportsTheFailure(Operation operation, String reason) {
         Grapevine node = start(inMemory().storage(disk, SyncPolicy.EVERY_SECOND));
         disk.fail(operation, "", reason);

@@ -169,7 +169,7 @@ class RestartTest extends StoredNodes {
         "current, stale, empty", "current, empty, stale", "stale, current, empty",
         "stale, empty, current", "empty, current, stale", "empty, stale, current"
     })
-    @Tag("ci")
+    @Tag("full")
     void nothingRemovedReturnsWhateverTheOrderOfRestarts(String first, String second, String third) {
         Grapevine current = start(stored("current"));
         Grapevine stale = start(stored("stale", current));

@@ -72,6 +72,7 @@ class SlowDiskTest extends StoredNodes {
     }
 
     @Test
+    @Tag("full")
     void aStalledDiskBoundsItsQueueWithoutSlowingPeersAndCatchesUp() {
         Grapevine node = start(inMemory().storage(disk, SyncPolicy.EVERY_SECOND));
         Grapevine peer = start(inMemory(node));

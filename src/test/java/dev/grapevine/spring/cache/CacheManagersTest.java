@@ -112,6 +112,7 @@ class CacheManagersTest {
 
     @ParameterizedTest
     @ValueSource(classes = {TransactionAware.class, Composite.class, CacheBeans.class, Decorating.class})
+    @Tag("full")
     void evictionsByHandReachTheOtherApplicationAndDoNotEcho(Class<?> setup) {
         try (CachingApplications applications = new CachingApplications(App.class, setup)) {
             cache(applications.there).put("rice", 1);

@@ -22,8 +22,8 @@ import org.springframework.test.annotation.DirtiesContext;
 @SpringBootTest(classes = SharedEventsTest.App.class)
 @GrapevineCluster(members = 2, simulated = true)
 @DirtiesContext
-@Tag("ci")
 @Tag("real-time")
+@Tag("full")
 class EventShutdownTest {
 
     @Test

@@ -158,7 +158,7 @@ class EnqueuedJobsTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void theEndpointAndTheMetersOfAnotherInstanceCountTheJobs() {
         ConfigurableApplicationContext sender = start(application());
         ConfigurableApplicationContext other = start(application()

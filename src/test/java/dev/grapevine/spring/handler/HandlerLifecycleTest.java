@@ -156,6 +156,7 @@ class HandlerLifecycleTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void aChildContextsDrainKeepsToTheShutdownTimeout(boolean closesParent) {
         String timeout = "grapevine.shutdown-timeout=1s";
         ConfigurableApplicationContext parent = start(application().properties(timeout));

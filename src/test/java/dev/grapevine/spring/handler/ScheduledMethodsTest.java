@@ -187,7 +187,7 @@ class ScheduledMethodsTest {
             lateness=10ms                   | maxLateness must be at least 1 s
             task=other                      | the name 'other' is already used by
             """)
-    @Tag("ci")
+    @Tag("full")
     void anInvalidAttributeFailsTheStartAndNamesTheMethod(String property, String message) {
         assertThatThrownBy(() -> start(application(Configurable.class).properties(property)))
                 .hasMessageContainingAll("@GrapevineScheduled method", "Configurable.configured", message);

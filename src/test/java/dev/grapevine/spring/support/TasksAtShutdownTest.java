@@ -59,7 +59,7 @@ class TasksAtShutdownTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"scheduler", "awaitingPool", "threadPerTask"})
-    @Tag("ci")
+    @Tag("full")
     void theJobsEventsAndWritesOfATaskThatSpringAwaitsReachAnotherInstance(String executor) {
         ConfigurableApplicationContext closing = start("spring.profiles.active=" + executor);
         ConfigurableApplicationContext staying =

@@ -85,6 +85,7 @@ class CausalPropertyTest {
     }
 
     @Test
+    @Tag("full")
     void theSameNetworksGiveEffectsBeforeTheirCausesOnATopicThatIsNotCausal() {
         List<String> violations = new ArrayList<>();
         for (long seed = 1; seed <= 20; seed++) {
