@@ -41,6 +41,7 @@
     <!-- Executions of other tiers are bound to no phase, so that Maven does not list them as skipped. -->
     <grapevine.real-time.phase>test</grapevine.real-time.phase>
     <grapevine.ci.phase>none</grapevine.ci.phase>
+    <grapevine.full.phase>none</grapevine.full.phase>
     <grapevine.released.phase>none</grapevine.released.phase>
     <!-- The tests that have an execution of their own, from the second tier on. -->
     <grapevine.special-tests>**/*ProcessTest.java,**/*TckTest.java,**/*BlockHoundTest.java,**/*BareClasspathTest.java,**/*NoActuatorTest.java,**/*SpringCloudTest.java,**/*TracerTest.java,**/*NativeTlsTest.java,**/*TomcatTest.java,**/*FlywayTest.java,**/*OldVersionsTest.java</grapevine.special-tests>
@@ -78,6 +79,8 @@
     <spring-boot.version>4.0.10</spring-boot.version>
     <!-- The version that matches Spring Boot's. -->
     <spring-cloud-bus.version>5.0.1</spring-cloud-bus.version>
+    <spring-security.version>7.0.9</spring-security.version>
+    <opentelemetry-agent.version>2.34.0</opentelemetry-agent.version>
     <vertx.version>5.1.5</vertx.version>
     <surefire.version>3.5.4</surefire.version>
     <blockhound.version>1.0.15.RELEASE</blockhound.version>
@@ -791,6 +794,37 @@
             </configuration>
           </execution>
           <execution>
+            <!-- Leases, caches and jobs again, while the OpenTelemetry agent and Spring Security wrap Reactor's subscribers. -->
+            <id>instrumented</id>
+            <phase>${grapevine.full.phase}</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <forkCount>2</forkCount>
+              <argLine>
+                ${test.jvm} -Dotel.traces.exporter=none -Dotel.metrics.exporter=none -Dotel.logs.exporter=none
+                "-javaagent:${settings.localRepository}/io/opentelemetry/javaagent/opentelemetry-javaagent/${opentelemetry-agent.version}/opentelemetry-javaagent-${opentelemetry-agent.version}.jar"
+                -Djunit.jupiter.extensions.autodetection.include=dev.grapevine.leaks.LeakCheck,dev.grapevine.InstrumentedRun
+              </argLine>
+              <includes>**/lease/*Test.java,**/cache/*Test.java,**/queue/*Test.java,**/spring/handler/*Test.java,**/UpdateIsolationTest.java</includes>
+              <excludes>${grapevine.special-tests}</excludes>
+              <reportNameSuffix>instrumented</reportNameSuffix>
+              <additionalClasspathDependencies>
+                <additionalClasspathDependency>
+                  <groupId>io.opentelemetry.javaagent</groupId>
+                  <artifactId>opentelemetry-javaagent</artifactId>
+                  <version>${opentelemetry-agent.version}</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework.security</groupId>
+                  <artifactId>spring-security-config</artifactId>
+                  <version>${spring-security.version}</version>
+                </additionalClasspathDependency>
+              </additionalClasspathDependencies>
+            </configuration>
+          </execution>
+          <execution>
             <!-- Spring Boot 3.5 and Netty 4.1 replace the supported versions, to test the failure that users get with them. -->
             <id>old-versions</id>
             <phase>${grapevine.ci.phase}</phase>
@@ -1117,6 +1151,7 @@
       <properties>
         <!-- From JDK 24 on with C2 and G1, as in production, so that the two JDKs test both ways. -->
         <test.jvm.tier/>
+        <grapevine.full.phase>integration-test</grapevine.full.phase>
         <test.jvm.simulations>-XX:TieredStopAtLevel=4</test.jvm.simulations>
         <grapevine.tier>any() | none()</grapevine.tier>
         <grapevine.excluded-tags/>
@@ -1544,6 +1579,7 @@
       <properties>
         <grapevine.real-time.phase>none</grapevine.real-time.phase>
         <grapevine.ci.phase>none</grapevine.ci.phase>
+        <grapevine.full.phase>none</grapevine.full.phase>
         <!-- A named test runs as it does with -Pfull. -->
         <grapevine.excluded-tags/>
         <grapevine.full>true</grapevine.full>
@@ -1583,6 +1619,7 @@
         <forbiddenapis.skip>true</forbiddenapis.skip>
         <grapevine.real-time.phase>none</grapevine.real-time.phase>
         <grapevine.ci.phase>none</grapevine.ci.phase>
+        <grapevine.full.phase>none</grapevine.full.phase>
         <grapevine.released.phase>none</grapevine.released.phase>
       </properties>
     </profile>

@@ -72,7 +72,9 @@ class HandleWithHeadersTest {
                 .tracing(kind == Kind.TRACED ? tracing : GrapevineTracing.NONE)
                 .build();
         node.start().block(PATIENCE);
-        return kind == Kind.SPRING_BEAN ? new RestartableGrapevine(() -> node, GrapevineTracing.NONE) : node;
+        return kind == Kind.SPRING_BEAN
+                ? new RestartableGrapevine(() -> node, GrapevineTracing.NONE, leases -> leases)
+                : node;
     }
 
     private Mono<Void> fail(Message<String> message, Headers headers) {

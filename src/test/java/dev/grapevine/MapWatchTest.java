@@ -25,7 +25,8 @@ class MapWatchTest {
             () -> Grapevine.builder(LoopbackCluster.newName())
                     .bind("127.0.0.1:0")
                     .build(),
-            GrapevineTracing.NONE);
+            GrapevineTracing.NONE,
+            leases -> leases);
     private final ReplicatedMap<String, String> map = node.map("m", Codecs.utf8());
 
     @AfterEach

@@ -100,28 +100,47 @@ class UpdateIsolationTest extends LoopbackNodes {
     }
 
     @Test
-    void waitingForAnUpdateOfTheSameMapFailsImmediately() {
-        for (String key : List.of("a", "b")) {
-            Mono<String> inner = map.update(key, value -> "inner");
-            Mono<String> middle = other.update("c", value -> inner.block(PATIENCE));
-            for (Mono<String> nested : List.of(inner, middle)) {
-                StepVerifier.create(map.update("a", value -> nested.block(PATIENCE)))
-                        .expectErrorMessage("Cannot wait for an update of map 'm' inside an update that it may have"
-                                + " to wait for. Chain the updates with then or flatMap instead")
-                        .verify(PATIENCE);
-            }
+    void blockingOnAnUpdateOfItsOwnKeyFailsImmediately() {
+        Mono<String> inner = map.update("a", value -> "inner");
+        Mono<String> middle = other.update("c", value -> inner.block(PATIENCE));
+        for (Mono<String> nested : List.of(inner, middle)) {
+            StepVerifier.create(map.update("a", value -> nested.block(PATIENCE)))
+                    .expectErrorMessage("Cannot wait for an update of map 'm' inside an update that it has"
+                            + " to wait for. Chain the updates with then or flatMap instead")
+                    .verify(PATIENCE);
         }
         assertThat(map.size()).isZero();
     }
 
     @Test
-    void joiningAnUpdateOfItsOwnKeyFailsWithoutALongWait() {
-        assertEachFails(
-                Duration.ofSeconds(10),
-                List.of(
-                        key -> join(map.update(key, this::add)),
-                        key -> join(map.update(key, this::add).map(String::trim).timeout(PATIENCE)),
-                        key -> join(other.update("b", value -> join(map.update(key, this::add))))));
+    void aFunctionMayBlockOnAnUpdateOfAnotherKey() {
+        map.update("a", value -> map.update("b", this::add).block(PATIENCE)).block(PATIENCE);
+
+        assertThat(map.get("a")).isEqualTo(map.get("b")).isEqualTo("+");
+    }
+
+    @Test
+    void aRepeatedFunctionMayBlockOnAnUpdateThatIsRepeatedToo() {
+        Mono<String> inner = createThenUpdate("b", this::add);
+
+        assertThat(createThenUpdate("a", value -> inner.block(PATIENCE)).block(PATIENCE))
+                .isEqualTo("created+");
+    }
+
+    private Mono<String> createThenUpdate(String key, UnaryOperator<String> change) {
+        return map.update(
+                key,
+                value -> value == null ? map.put(key, "created").thenReturn("").block(PATIENCE) : change.apply(value));
+    }
+
+    @Test
+    @Tag("full")
+    void aFunctionMayWaitLongForAKeyThatAnUnrelatedFunctionHolds() {
+        map.update("b", value -> join(Mono.just("slow").delayElement(Duration.ofSeconds(22))))
+                .subscribe();
+
+        assertThat(map.update("a", value -> join(map.update("b", this::add))).block(PATIENCE))
+                .isEqualTo("slow+");
     }
 
     @Test
@@ -130,6 +149,13 @@ class UpdateIsolationTest extends LoopbackNodes {
         assertEachFails(
                 PATIENCE,
                 List.of(
+                        key -> join(map.update(key, this::add)),
+                        key -> join(other.update("b", value -> join(map.update(key, this::add)))),
+                        key -> {
+                            CompletableFuture<String> own = new CompletableFuture<>();
+                            map.update(key, this::add).subscribe(own::complete, own::completeExceptionally);
+                            return own.join();
+                        },
                         key -> Mono.fromFuture(map.update(key, this::add).toFuture())
                                 .block(PATIENCE),
                         key -> map.update(key, this::add).share().block(PATIENCE),
@@ -155,13 +181,13 @@ class UpdateIsolationTest extends LoopbackNodes {
             assertThat(update)
                     .failsWithin(within)
                     .withThrowableThat()
-                    .withMessageContaining("Cannot wait for an update of map 'm'");
+                    .withMessageContainingAll("Cannot wait for an update of map 'm'", "nested");
             assertThat(map.update(key, this::add).block(PATIENCE)).isEqualTo("+");
         });
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void ofTwoFunctionsThatJoinUpdatesOfEachOthersKeysOneFailsWithoutEffect() {
         Flux<String> results = Flux.merge(
                 crossing(map, "a", () -> join(map.update("b", this::add))).onErrorComplete(),

@@ -1,5 +1,7 @@
 package dev.grapevine.lease;
 
+import reactor.core.publisher.Mono;
+
 /**
  * One term during which this member holds a name.
  *
@@ -25,4 +27,22 @@ public interface Lease {
      * @return false from the holder's deadline, the cancellation of the call, or the end of the work, on
      */
     boolean isValid();
+
+    /**
+     * Lets a branch of the work finish under this lease, even if an operator such as {@code zip} or {@code timeout} cancels
+     * it. The release waits for the branch, at most for the {@linkplain Leases#withGracePeriod grace period}.
+     *
+     * <pre>{@code
+     * leases.run("seat/7", wait, lease -> lease.protect(seats.book(7)).timeout(limit, Mono.just(PENDING)));
+     * }</pre>
+     *
+     * <p>The branch is cancelled when the lease is released or lost. An error that nobody waits for is logged.
+     *
+     * @param branch a whole transaction or another write, which gets the subscriber's context
+     * @param <T> the result type
+     * @return the branch's result. It fails with {@link LeaseLostException} if the lease ends first
+     */
+    default <T> Mono<T> protect(Mono<T> branch) {
+        return branch;
+    }
 }

@@ -18,11 +18,14 @@ import reactor.core.publisher.Mono;
  * leases.lead("importer", lease -> importer.run(lease.token())).subscribe();
  * }</pre>
  *
- * <p>A lease belongs to a subscription, and is not reentrant: a nested call for the same name is refused immediately.
- * It is renewed while the work runs, and released when the work completes or fails. Work that is cancelled or times out
- * keeps it for a grace period, and that of {@code run} and {@code tryRun} first gets as long to end by itself.
- * If it cannot be renewed, the work is cancelled before another member can hold
- * it. No lease stops a process that is paused, or a request that is already in flight: a resource that must not be
+ * <p>A lease is held until the work's publisher terminates. If the caller cancels, the node leaves or the work fails with a
+ * timeout, the {@linkplain #withGracePeriod grace period} applies. A branch that the work itself cancels is covered if it
+ * is wrapped in {@link Lease#protect}.
+ *
+ * <p>Leases are not reentrant: a nested call for the same name is refused, at the latest when its wait ends.
+ *
+ * <p>If a lease cannot be renewed, the work is cancelled before another member can hold it.
+ * No lease stops a process that is paused, or a request that is already in flight: a resource that must not be
  * changed by a former holder has to check the {@linkplain Lease#token() fencing token}.
  *
  * <p>Work is subscribed to on one of the node's threads, outside any transaction of the caller. It may block that thread, which cancellation interrupts.
@@ -52,7 +55,7 @@ public interface Leases {
      * @param wait how long to wait for other holders; reaching the other members may take up to 5 s more
      * @param work called at most once per subscription
      * @param <T> the result type
-     * @return the work's result, after the release. It fails with {@link LeaseHeldException} or {@link
+     * @return the work's result, after the release unless that is delayed. It fails with {@link LeaseHeldException} or {@link
      *     LeaseUnavailableException} if the work did not start, and with {@link LeaseLostException} if it was cancelled
      */
     <T> Mono<T> run(String name, Duration wait, Function<? super Lease, ? extends Mono<? extends T>> work);
@@ -166,4 +169,27 @@ public interface Leases {
      * @return the modified copy
      */
     Leases withLeaseTime(Duration leaseTime);
+
+    /**
+     * Returns leases with another grace period: the time for which cancelled work keeps its lease, and for which a
+     * {@linkplain Lease#protect protected} branch may outlast its work. Choose more than your longest commit takes.
+     *
+     * @param gracePeriod from 0 to 1 h; by default 5 s, or half the lease time if that is shorter
+     * @return the modified copy
+     */
+    default Leases withGracePeriod(Duration gracePeriod) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support withGracePeriod");
+    }
+
+    /**
+     * Returns leases that are kept for some time after their work has ended in any way. That covers cancelled branches
+     * without {@link Lease#protect}, but each name is acquired at most once per delay. The caller gets its result without
+     * waiting, and {@link #once} is not affected.
+     *
+     * @param releaseDelay from 0, the default, to 1 h
+     * @return the modified copy
+     */
+    default Leases withReleaseDelay(Duration releaseDelay) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support withReleaseDelay");
+    }
 }

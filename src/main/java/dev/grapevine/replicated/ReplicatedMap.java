@@ -195,7 +195,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @param change receives the current value, or null, and returns the new value, or null to remove the key. It is
      *     retried if the key changes in the meantime. The updates of a key run one at a time, and those of
      *     different keys concurrently. It should have no side effects. Inside it, a repeated write of the same key, and
-     *     blocking on an update of this map, fail immediately with {@link IllegalStateException}
+     *     waiting for an update of that key, fail with {@link IllegalStateException}
      * @return a {@code Mono} that updates the key on subscription, once the node is bound, and emits the new value, if
      *     any. It fails like {@link #put(Object, Object)}, with any exception that the function throws, and with
      *     {@link UnreadableEntryException} if the codec cannot decode the current value

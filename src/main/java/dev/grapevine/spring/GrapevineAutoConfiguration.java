@@ -6,6 +6,7 @@ import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.spring.restart.QueuePostProcessor;
 import dev.grapevine.spring.restart.RestartableGrapevine;
+import dev.grapevine.spring.support.LeaseConfigurer;
 import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.PendingSends;
@@ -99,7 +100,8 @@ public class GrapevineAutoConfiguration {
                         observer,
                         traces,
                         customizers.orderedStream().toList()),
-                traces);
+                traces,
+                new LeaseConfigurer(environment));
     }
 
     @Bean

@@ -18,6 +18,7 @@ import io.vertx.core.spi.cluster.RegistrationListener;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -92,7 +93,7 @@ public final class GrapevineClusterManager implements ClusterManager {
         if (vertx != null) {
             throw new IllegalStateException("Enable locks before the cluster manager is passed to Vert.x");
         }
-        locks = new LeaseLocks(grapevine.leases(rule));
+        locks = new LeaseLocks(grapevine.leases(rule).withReleaseDelay(Duration.ZERO));
         return this;
     }
 

@@ -40,6 +40,11 @@ final class LeaseLocks {
         public boolean isValid() {
             return lease.isValid();
         }
+
+        @Override
+        public <T> Mono<T> protect(Mono<T> branch) {
+            return lease.protect(branch);
+        }
     }
 
     private final Leases leases;

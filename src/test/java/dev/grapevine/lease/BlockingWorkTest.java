@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -123,7 +124,7 @@ class BlockingWorkTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void failedWorkKeepsItsLockUntilItsOtherBranchHasEnded(boolean readsFirst) {
+    void failedWorkKeepsItsLockUntilItsProtectedBranchHasEnded(boolean readsFirst) {
         Mono<?> read = readsFirst ? at(0).once("read", Duration.ofHours(1)) : Mono.empty();
         Sinks.Empty<Void> failure = Sinks.empty();
         CountDownLatch failed = new CountDownLatch(1);
@@ -134,7 +135,7 @@ class BlockingWorkTest {
                     end.acquireUninterruptibly();
                 })
                 .subscribeOn(Schedulers.boundedElastic());
-        at(0).run("a", Await.PATIENCE, lease -> read.then(Mono.when(failure.asMono(), branch)))
+        at(0).run("a", Await.PATIENCE, lease -> read.then(Mono.when(failure.asMono(), lease.protect(branch))))
                 .onErrorComplete()
                 .subscribe();
         assertThat(Await.opened(failed)).isTrue();
@@ -143,7 +144,7 @@ class BlockingWorkTest {
     }
 
     @Test
-    void workThatCompletesKeepsItsLockUntilTheBranchThatItCancelledHasEnded() {
+    void workThatCompletesKeepsItsLockUntilTheProtectedBranchThatItCancelledHasEnded() {
         CountDownLatch started = new CountDownLatch(1);
         Semaphore end = new Semaphore(0);
         Mono<Object> branch = Mono.fromRunnable(() -> {
@@ -153,7 +154,7 @@ class BlockingWorkTest {
                 .subscribeOn(Schedulers.boundedElastic());
         Mono<Object> noRow = Mono.fromRunnable(() -> Await.opened(started));
 
-        StepVerifier.create(at(0).run("a", Await.PATIENCE, lease -> Mono.zip(branch, noRow)))
+        StepVerifier.create(at(0).run("a", Await.PATIENCE, lease -> Mono.zip(lease.protect(branch), noRow)))
                 .expectComplete()
                 .verify(Await.PATIENCE);
 
@@ -162,22 +163,23 @@ class BlockingWorkTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void workThatBlocksOnAChainKeepsItsLockUntilTheCommitThatTheChainCancelledHasEnded(boolean usesFuture) {
+    void workThatBlocksOnAChainKeepsItsLockUntilAProtectedCommitHasEnded(boolean usesFuture) {
         Sinks.Empty<Void> committing = Sinks.empty();
         Sinks.Empty<Void> committed = Sinks.empty();
         Mono<String> transaction =
                 Mono.defer(() -> Mono.usingWhen(Mono.just("connection"), Mono::just, connection -> committed
                         .asMono()
                         .doOnSubscribe(commit -> committing.tryEmitEmpty())));
-        Mono<String> chain = at(0).once("read", Duration.ofHours(1))
-                .then(transaction)
+        Function<Lease, Mono<String>> chain = lease -> at(0).once("read", Duration.ofHours(1))
+                .then(lease.protect(transaction))
                 .timeout(committing.asMono(), Mono.just("gave up"));
 
         Mono<String> call = at(0).run(
                         "a",
                         Await.PATIENCE,
-                        lease -> Mono.fromCallable(
-                                () -> usesFuture ? chain.toFuture().join() : chain.block()));
+                        lease -> Mono.fromCallable(() -> usesFuture
+                                ? chain.apply(lease).toFuture().join()
+                                : chain.apply(lease).block()));
 
         StepVerifier.create(call).expectNext("gave up").expectComplete().verify(Await.PATIENCE);
         assertHeldUntil(committed::tryEmitEmpty);
@@ -222,8 +224,34 @@ class BlockingWorkTest {
     }
 
     @Test
-    void workThatBlocksOnItsOwnLockIsRefused() {
+    void workThatBlocksItsOwnThreadOnItsOwnLockIsRefusedImmediately() {
         Mono<Lease> same = at(0).run("a", Duration.ofHours(1), Mono::just);
+        Mono<Lease> other = at(0).run("b", Await.PATIENCE, lease -> Mono.fromCallable(same::block));
+
+        for (Mono<Lease> inner : List.of(same, other)) {
+            StepVerifier.create(at(0).run("a", Await.PATIENCE, lease -> Mono.fromCallable(inner::block)))
+                    .expectErrorSatisfies(error -> assertThat(error).hasMessageContaining("not reentrant"))
+                    .verify(Await.PATIENCE);
+        }
+    }
+
+    @Test
+    void aCallThatIsDetachedInsideABlockedChainTakesItsTurn() {
+        Sinks.One<String> result = Sinks.one();
+        Mono<Object> save = Mono.fromRunnable(() -> at(0).run("a", Await.PATIENCE, lease -> Mono.just("ran"))
+                        .subscribe(result::tryEmitValue, result::tryEmitError))
+                .hide();
+
+        StepVerifier.create(at(0).run("a", Await.PATIENCE, lease -> Mono.fromCallable(save::block))
+                        .then(result.asMono()))
+                .expectNext("ran")
+                .expectComplete()
+                .verify(Await.PATIENCE);
+    }
+
+    @Test
+    void workThatBlocksAnyThreadOnItsOwnLockIsRefusedByTheEndOfTheWait() {
+        Mono<Lease> same = at(0).run("a", Duration.ofMillis(50), Mono::just);
         Mono<Lease> other = at(0).run("b", Await.PATIENCE, lease -> Mono.fromCallable(same::block));
 
         for (Mono<Lease> inner : List.of(same, other, same.subscribeOn(Schedulers.boundedElastic()))) {

@@ -4,24 +4,30 @@ import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
+import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
+import reactor.util.context.Context;
 
 /** Cancelled and nested work. */
 @NullMarked
@@ -124,46 +130,132 @@ class WorkUnderLeaseTest {
         return after(ofSeconds(1)).then(Mono.error(new IllegalStateException()));
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"zip", "flatMap", "timeout with an error", "timeout with a value", "first of a merge"})
-    void aCommitThatTheWorkCancelsKeepsTheLockUntilItEnds(String canceller) {
-        Mono<Long> commit =
-                Mono.defer(() -> transaction(Flux.just(1L), ofSeconds(3)).single());
-        Mono<Long> work =
-                switch (canceller) {
-                    case "zip" -> Mono.zip(commit, failingAfterASecond()).thenReturn(1L);
-                    case "flatMap" ->
-                        Flux.just(commit, this.<Long>failingAfterASecond())
-                                .flatMap(branch -> branch)
-                                .last();
-                    case "timeout with an error" ->
-                        commit.timeout(after(ofSeconds(1)), Mono.error(new IllegalStateException()));
-                    case "first of a merge" ->
-                        Flux.merge(commit, after(ofSeconds(1))).next();
-                    default -> commit.timeout(after(ofSeconds(1)), Mono.just(0L));
-                };
+    static List<String> cancellers() {
+        return List.of("zip", "flatMap", "timeout with an error", "timeout with a value", "first of a merge");
+    }
 
-        failure(locked("a", work));
+    /** Returns work that ends after a second, and cancels a commit that takes three. */
+    private Mono<Long> cancelledCommit(String canceller, UnaryOperator<Mono<Long>> wrapper) {
+        Mono<Long> commit =
+                wrapper.apply(transaction(Flux.just(1L), ofSeconds(3)).single());
+        return switch (canceller) {
+            case "zip" -> Mono.zip(commit, failingAfterASecond()).thenReturn(1L);
+            case "flatMap" ->
+                Flux.just(commit, this.<Long>failingAfterASecond())
+                        .flatMap(branch -> branch)
+                        .last();
+            case "timeout with an error" ->
+                commit.timeout(after(ofSeconds(1)), Mono.error(new IllegalStateException()));
+            case "first of a merge" -> Flux.merge(commit, after(ofSeconds(1))).next();
+            default -> commit.timeout(after(ofSeconds(1)), Mono.just(0L));
+        };
+    }
+
+    @ParameterizedTest
+    @MethodSource("cancellers")
+    void aProtectedCommitThatTheWorkCancelsKeepsTheLockUntilItEnds(String canceller) {
+        failure(at(0).run("a", SOON, lease -> cancelledCommit(canceller, lease::protect)));
 
         assertAt(1, elapsed());
         assertAt(3, successorStart(1));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"future", "callback", "connection", "other library"})
-    void aCallThatTheWorkCancelsKeepsTheLockForTheGracePeriod(String kind) {
-        Mono<Object> call = Mono.defer(() -> switch (kind) {
-            case "future" -> Mono.fromFuture(new CompletableFuture<>());
-            case "callback" -> Mono.create(sink -> {});
-            case "connection" -> Mono.usingWhen(Mono.just("connection"), connection -> endless, Mono::just);
-            default -> Mono.from(subscriber -> endless.subscribe(subscriber));
-        });
+    @MethodSource("cancellers")
+    void anUnprotectedBranchDoesNotDelayTheRelease(String canceller) {
+        failure(locked("a", cancelledCommit(canceller, commit -> commit)));
 
-        assertThat(failure(locked("a", Mono.when(call, failingAfterASecond()))))
+        assertAt(1, successorStart(1));
+    }
+
+    @ParameterizedTest
+    @MethodSource("cancellers")
+    void aReleaseDelayCoversAnUnprotectedBranchWithoutDelayingTheCaller(String canceller) {
+        failure(at(0).withReleaseDelay(ofSeconds(15))
+                .run("a", SOON, lease -> cancelledCommit(canceller, commit -> commit)));
+
+        assertAt(1, elapsed());
+        assertAt(16, successorStart(1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"future", "callback", "connection", "other library"})
+    void anEndlessProtectedCallIsCancelledAndReleasedAfterTheGracePeriod(String kind) {
+        Mono<Object> call = Mono.defer(() -> switch (kind) {
+                    case "future" -> Mono.fromFuture(new CompletableFuture<>());
+                    case "callback" -> Mono.create(sink -> {});
+                    case "connection" ->
+                        Mono.usingWhen(Mono.just("connection"), connection -> Mono.never(), Mono::just);
+                    default -> Mono.from(subscriber -> Mono.never().subscribe(subscriber));
+                })
+                .doOnCancel(() -> cancellations.add(elapsed()));
+
+        assertThat(failure(at(0).run("a", SOON, lease -> Mono.when(lease.protect(call), failingAfterASecond()))))
                 .isInstanceOf(IllegalStateException.class);
 
         assertAt(1, elapsed());
         assertAt(6, successorStart(1));
+        assertCancelledAt(6);
+    }
+
+    @Test
+    void aProtectedBranchPassesOnItsContextAndItsResult() {
+        Mono<String> user = Mono.deferContextual(context -> after(ofMillis(5)).thenReturn(context.get("user")));
+        Mono<String> call = at(0).run("a", Duration.ZERO, lease -> lease.protect(user));
+
+        assertThat(cluster.await(call.repeat(1).collectList().contextWrite(Context.of("user", "ada")), SOON))
+                .containsExactly("ada", "ada");
+        assertThat(failure(call)).isInstanceOf(NoSuchElementException.class);
+        assertAt(0, successorStart(1));
+    }
+
+    @Test
+    void aProtectedBranchDoesNotStartAfterTheRelease() {
+        Lease ended = cluster.await(at(0).<Lease>run("a", SOON, Mono::just), SOON);
+
+        assertThat(failure(ended.protect(statement(ofSeconds(1))))).isInstanceOf(LeaseLostException.class);
+        assertThat(mostActing).isZero();
+    }
+
+    @Test
+    void aLossCancelsAProtectedBranchImmediately() {
+        failure(at(0).run("a", SOON, lease -> lease.protect(endless).or(after(ofSeconds(1)))));
+
+        cluster.faults().clock(0, ofSeconds(30)); // noticed at the next renewal
+        cluster.advance(ofMillis(1_500));
+
+        assertCancelledAt(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2, 15})
+    void theGracePeriodIsIndependentOfTheLeaseTime(int grace) {
+        Leases leases = at(0).withGracePeriod(ofSeconds(grace)).withLeaseTime(ofSeconds(2));
+        cancelAfterASecond(
+                leases.tryRun("a", lease -> lease.protect(Mono.never()).retry().and(endless)));
+
+        assertAt(1 + 2 * grace, successorStart(1));
+        assertCancelledAt(1 + grace);
+    }
+
+    @Test
+    void aReleaseDelayOutlastsTheStopOfItsMember() {
+        at(1).holder("a");
+        cluster.await(at(0).withReleaseDelay(ofSeconds(30)).run("a", SOON, Mono::just), SOON);
+
+        cluster.await(cluster.node(0).stop(), SOON);
+
+        assertThat(successorStart(1)).isGreaterThan(ofSeconds(30));
+    }
+
+    @Test
+    void periodsOutOfRangeAreRejected() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> at(0).withGracePeriod(ofSeconds(-1)))
+                .withMessage("gracePeriod must be between 0 s and 1 h, but was PT-1S");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> at(0).withReleaseDelay(ofHours(2)))
+                .withMessage("releaseDelay must be between 0 s and 1 h, but was PT2H");
     }
 
     @ParameterizedTest
@@ -305,6 +397,30 @@ class WorkUnderLeaseTest {
 
         assertAt(1, elapsed());
         assertAt(3, successorStart(1));
+    }
+
+    @Test
+    void aNestedLockThatMayBeDetachedFailsAfterItsWait() {
+        Mono<Long> same = at(0).run("a", ofSeconds(3), lease -> endless);
+
+        assertThat(failure(locked("a", same.cache())))
+                .isInstanceOf(LeaseHeldException.class)
+                .hasMessageContaining("nested in the holder's work");
+        assertAt(3, elapsed());
+    }
+
+    @Test
+    void aDetachedCallWithACopiedContextAndAWrappedSubscriberTakesItsTurn() {
+        List<String> results = new ArrayList<>();
+        Mono<String> same = locked("a", Mono.just("ran")).doOnNext(results::add);
+
+        failure(locked("a", Mono.deferContextual(context -> {
+            same.contextWrite(context).subscribe(new BaseSubscriber<>() {});
+            return after(ofSeconds(1));
+        })));
+        cluster.advance(ofSeconds(1));
+
+        assertThat(results).containsExactly("ran");
     }
 
     @Test

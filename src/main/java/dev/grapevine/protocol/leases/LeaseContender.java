@@ -49,7 +49,7 @@ final class LeaseContender {
     /** Whether it waits for capacity, a confirmation, or the backoff after a failure. */
     private boolean isBusy;
 
-    private boolean isAborted;
+    private boolean outlastsRelease;
 
     private boolean isFailing;
     private long lastToken;
@@ -111,10 +111,10 @@ final class LeaseContender {
         }
     }
 
-    void abort() {
+    void abort(boolean hasRivals) {
         refuse(queue.keySet(), Reason.STOPPING);
         if (held != null) {
-            isAborted = true;
+            outlastsRelease = hasRivals;
             held.lose(Reason.STOPPING);
         }
     }
@@ -245,7 +245,7 @@ final class LeaseContender {
     /** After the release, a {@code tryRun} on any member is not refused for it. A loss is reported without that wait. */
     private void release(HeldClaim claim, Request request) {
         LeaseEffect released = new LeaseEffect.Released(request.id());
-        if (isAborted) { // a stopping node cannot wait for its cancelled work, so the others do
+        if (outlastsRelease) { // a stopping node cannot wait for its cancelled work, so the others do
             table.holdFor(key, lastToken, claim.terms.gracePeriod());
             agenda.emit(released);
             return;

@@ -118,9 +118,9 @@ public final class LeaseCore {
         renewer.leave();
     }
 
-    /** Refuses the waiting requests, and loses the leases. */
-    public void abort() {
-        contenders.values().forEach(LeaseContender::abort);
+    /** Refuses the waiting requests, and loses the leases. With rivals, their claims last for the grace period. */
+    public void abort(boolean hasRivals) {
+        contenders.values().forEach(contender -> contender.abort(hasRivals));
     }
 
     /** Ends the step. Its writes precede its other effects. */

@@ -2,8 +2,12 @@ package dev.grapevine.protocol.leases;
 
 import dev.grapevine.protocol.step.Time;
 
-/** The rule and the timing of a lease. All times are in nanoseconds. */
-public record LeaseTerms(Quorum rule, long leaseTime) {
+/**
+ * The rule and the timing of a lease. All times are in nanoseconds.
+ *
+ * @param gracePeriod how long other members respect the claim of work that a shutdown has cancelled
+ */
+public record LeaseTerms(Quorum rule, long leaseTime, long gracePeriod) {
 
     /** The members that must confirm, including this one. */
     public enum Quorum {
@@ -30,11 +34,6 @@ public record LeaseTerms(Quorum rule, long leaseTime) {
     /** Returns the expiry of a claim that heartbeats may renew for some time, with the same margin for clock rates. */
     long expiry(long heartbeatSpan) {
         return expiry() + heartbeatSpan / 85 * 95;
-    }
-
-    /** How long cancelled work keeps its lease. */
-    public long gracePeriod() {
-        return Math.min(leaseTime / 2, 5_000_000_000L);
     }
 
     /** Uses both clocks, since the monotonic one may stand still while a virtual machine is suspended. */

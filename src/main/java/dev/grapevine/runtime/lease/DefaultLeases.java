@@ -178,7 +178,21 @@ record DefaultLeases(LeaseRuntime runtime, LeaseNode node, LeaseOptions options)
 
     @Override
     public Leases withLeaseTime(Duration leaseTime) {
-        return new DefaultLeases(runtime, node, new LeaseOptions(options.rule(), leaseTime));
+        return with(leaseTime, options.chosenGracePeriod(), options.releaseDelay());
+    }
+
+    @Override
+    public Leases withGracePeriod(Duration gracePeriod) {
+        return with(options.leaseTime(), Objects.requireNonNull(gracePeriod, "gracePeriod"), options.releaseDelay());
+    }
+
+    @Override
+    public Leases withReleaseDelay(Duration releaseDelay) {
+        return with(options.leaseTime(), options.chosenGracePeriod(), releaseDelay);
+    }
+
+    private Leases with(Duration leaseTime, @Nullable Duration gracePeriod, Duration releaseDelay) {
+        return new DefaultLeases(runtime, node, new LeaseOptions(options.rule(), leaseTime, gracePeriod, releaseDelay));
     }
 
     @Override

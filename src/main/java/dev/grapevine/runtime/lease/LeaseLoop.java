@@ -264,7 +264,11 @@ final class LeaseLoop {
                 post(() -> core.expired(input));
             }
         } else if (effect instanceof LeaseEffect.Held held) {
-            request.refuse(new LeaseHeldException("The " + request.id + " is held by " + describeOwner(held.owner())));
+            String causes = held.owner().equals(self) && request.id.kind() == LeaseName.Kind.LOCK
+                    ? ". Likely causes are a concurrent call, or that this one is nested in the holder's work: leases are not reentrant"
+                    : "";
+            request.refuse(new LeaseHeldException(
+                    "The " + request.id + " is held by " + describeOwner(held.owner()) + causes));
         } else if (effect instanceof LeaseEffect.Refused refused) {
             request.refuse(unavailable(request, refused.reason()));
         } else if (effect instanceof LeaseEffect.Lost lost) {

@@ -8,6 +8,7 @@ import dev.grapevine.lease.LeaseLostException;
 import dev.grapevine.protocol.leases.LeaseTerms;
 import dev.grapevine.protocol.step.Time;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -22,6 +23,7 @@ final class LeaseRequest implements Lease {
     final LeaseName id;
     final LeaseOptions options;
     final LeaseTerms terms;
+    final ProtectedBranches branches;
 
     /** How long to wait for other holders, or null to wait indefinitely. */
     final @Nullable Duration wait;
@@ -45,6 +47,7 @@ final class LeaseRequest implements Lease {
         this.id = id;
         this.options = options;
         this.terms = options.terms();
+        this.branches = new ProtectedBranches(id);
         this.wait = wait;
     }
 
@@ -61,6 +64,11 @@ final class LeaseRequest implements Lease {
     @Override
     public boolean isValid() {
         return !isCancelled && isHeld();
+    }
+
+    @Override
+    public <T> Mono<T> protect(Mono<T> branch) {
+        return branches.protect(Objects.requireNonNull(branch, "branch"));
     }
 
     /** Tells work that polls its lease to end. The lease is held until it has. */

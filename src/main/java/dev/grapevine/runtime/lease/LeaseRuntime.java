@@ -46,7 +46,7 @@ public final class LeaseRuntime {
     final List<TaskTrigger> triggers = new CopyOnWriteArrayList<>();
 
     private final LeaseNode node;
-    private final Set<LeaseRequest> requests = Collections.synchronizedSet(new LinkedHashSet<>());
+    private final Set<LeasedWork> requests = Collections.synchronizedSet(new LinkedHashSet<>());
     private final Sinks.Empty<Void> resigned = Sinks.empty();
     private final Sinks.Empty<Void> aborted = Sinks.empty();
     private final Sinks.Empty<Void> stopped = Sinks.empty();
@@ -61,9 +61,8 @@ public final class LeaseRuntime {
 
     /** Returns a handle. The first call starts to observe the claims, and to remove unused ones under its rule. */
     public synchronized Leases leases(Replicas rule) {
-        LeaseOptions options = new LeaseOptions(rule, LeaseOptions.DEFAULT_LEASE_TIME);
+        LeaseOptions options = new LeaseOptions(rule);
         if (sweepRule == null) {
-            SubtaskTracker.install();
             sweepRule = options.terms().rule();
             node.ready().onErrorComplete().subscribe(null, null, this::loop);
         }
@@ -111,29 +110,28 @@ public final class LeaseRuntime {
                             Mono.just(new LeasedWork(this, request, caller)),
                             leased -> Mono.fromRunnable(() -> {
                                         leased.refuseReentry();
-                                        submit(request);
+                                        submit(leased);
                                     })
                                     .thenMany(leased.guard(body.apply(leased))),
                             this::end)
-                    // Enclosing work follows this call through LeasedWork, which knows when it has settled.
-                    .contextWrite(context -> context.delete(CallObserver.class))
                     .subscribe(caller);
         });
     }
 
-    private void submit(LeaseRequest request) {
+    private void submit(LeasedWork leased) {
+        LeaseRequest request = leased.lease();
         if (node.eventLoop() == null) {
             throw unavailable(request, isClosed() ? STOPPING : "the node has not started");
         }
         if (requests.size() >= MAX_REQUESTS) {
             throw unavailable(request, "this member already holds or waits for " + MAX_REQUESTS + " leases");
         }
-        requests.add(request);
+        requests.add(leased);
         if (isClosed()) {
             throw unavailable(request, STOPPING);
         }
         if (request.isInvalidated()) {
-            requests.remove(request); // its cancellation has overtaken it
+            requests.remove(leased); // its cancellation has overtaken it
         } else {
             loop().orElseThrow().acquire(request);
         }
@@ -163,7 +161,7 @@ public final class LeaseRuntime {
                     if (hasResigned() && request.loss() != null) {
                         lostWhileLeaving.incrementAndGet();
                     }
-                    requests.remove(request);
+                    requests.remove(leased);
                     leased.released();
                 });
     }
@@ -222,10 +220,30 @@ public final class LeaseRuntime {
         return requests.isEmpty();
     }
 
+    /** Returns whether the drain need not wait any longer. */
+    public boolean isDrained() {
+        return unfinished() == 0;
+    }
+
+    /** A member that is alone has no successor to keep out. Its own callers count for as long as they wait. */
+    private int unfinished() {
+        return isAlone()
+                ? (int) new ArrayList<>(requests)
+                        .stream().filter(leased -> !leased.isLingering()).count()
+                : requests.size();
+    }
+
+    private boolean isAlone() {
+        return !hasLeftPeers
+                && node.members().stream()
+                        .allMatch(member -> member.origin().equals(node.self().origin()));
+    }
+
     /** Cancels the remaining calls, and counts them and those that lost their lease since the leave. Runs on the event loop. */
     public int abort() {
-        int open = requests.size() + lostWhileLeaving.get();
-        applyNow(LeaseCore::abort);
+        int open = unfinished() + lostWhileLeaving.get();
+        // Members that have left may still find a majority.
+        applyNow(core -> core.abort(!isAlone() || node.expectedMembers() > 1));
         aborted.tryEmitEmpty();
         return open;
     }
@@ -236,6 +254,7 @@ public final class LeaseRuntime {
         abort();
         new ArrayList<>(requests)
                 .stream()
+                        .map(LeasedWork::lease)
                         .filter(request -> !request.wasGranted())
                         .forEach(request -> request.refuse(unavailable(request, STOPPING)));
         if (!requests.isEmpty()) {

@@ -33,64 +33,70 @@ final class LeasedWork {
 
     private static final int MAX_CAUSES = 16;
 
+    /** The work that this thread is subscribing to, since {@code block()} passes on no context. */
+    private static final ThreadLocal<@Nullable LeasedWork> CURRENT = new ThreadLocal<>();
+
     private final LeaseRuntime runtime;
     private final LeaseRequest lease;
-    private final @Nullable LeasedWork enclosing;
+
+    /** Cleared at the release, or work that starts its own successor would retain all its predecessors. */
+    private volatile @Nullable LeasedWork enclosing;
+
+    /** True only if that is certain. */
     private final boolean isAwaitedByEnclosing;
 
     /** The nested calls that are over for their callers, and not yet released. */
     private final Set<LeasedWork> nested = new LinkedHashSet<>();
 
-    private final SubtaskTracker subtasks = new SubtaskTracker();
     private final Sinks.Empty<Void> returned = Sinks.empty();
     private final Sinks.Empty<Void> settled = Sinks.empty();
     private @Nullable Thread subscribing;
     private boolean hasStarted;
+    private boolean hasEnded;
     private volatile @Nullable Disposable running;
     private volatile boolean isCancelled;
 
     LeasedWork(LeaseRuntime runtime, LeaseRequest lease, CoreSubscriber<?> caller) {
         this.runtime = runtime;
         this.lease = lease;
-        CoreSubscriber<?> waiter = waiter(caller);
-        this.enclosing = waiter.currentContext().getOrDefault(LeasedWork.class, null);
-        this.isAwaitedByEnclosing = enclosing != null && !CallerInspector.isDetached(waiter);
-    }
-
-    /** Returns the caller, or the subscriber within other work that blocks on it. */
-    private static CoreSubscriber<?> waiter(CoreSubscriber<?> caller) {
-        CoreSubscriber<?> blocked = SubtaskTracker.waiter();
-        return blocked != null
-                        && !caller.currentContext().hasKey(LeasedWork.class)
-                        && (CallerInspector.endsInBlock(caller) || CallerInspector.isBlocking())
-                ? blocked
-                : caller;
+        LeasedWork onThread = CURRENT.get();
+        LeasedWork outer = caller.currentContext().getOrDefault(LeasedWork.class, onThread);
+        this.enclosing = outer;
+        this.isAwaitedByEnclosing = outer != null
+                && (CallerInspector.leadsTo(caller, outer.running)
+                        || (outer.equals(onThread) && CallerInspector.blocks(caller, LeasedWork.class)));
     }
 
     private Mono<Void> gracePeriod() {
-        return runtime.delay(Duration.ofNanos(lease.terms.gracePeriod()));
+        return delay(lease.options.gracePeriod());
+    }
+
+    private Mono<Void> delay(Duration delay) {
+        return delay.isZero() ? Mono.empty() : runtime.delay(delay);
     }
 
     LeaseRequest lease() {
         return lease;
     }
 
-    /** Throws if the holder of the name waits for this request. */
+    /** Throws if the holder of the name is certain to wait for this request. */
     void refuseReentry() {
-        LeasedWork inner = this;
-        while (inner.isAwaitedByEnclosing && inner.enclosing != null && inner.enclosing.running != null) {
-            inner = inner.enclosing;
-            if (inner.runtime.equals(runtime) && inner.lease.id.equals(lease.id)) {
+        for (LeasedWork outer = waiter(); outer != null && outer.running != null; outer = outer.waiter()) {
+            if (outer.runtime.equals(runtime) && outer.lease.id.equals(lease.id)) {
                 throw new LeaseHeldException("The " + lease.id
                         + " is held by the work in which this call is nested, and leases are not reentrant");
             }
         }
     }
 
+    private @Nullable LeasedWork waiter() {
+        return isAwaitedByEnclosing ? enclosing : null;
+    }
+
     /** Subscribes to the body once the lease is granted. Fails with {@link LeaseLostException} if the lease ends first. */
     <T> Flux<T> guard(Publisher<T> body) {
         // Cached, so that a loss also cancels work whose caller has gone.
-        Mono<Void> lost = lease.lost().doOnSuccess(none -> cancel()).cache();
+        Mono<Void> lost = lease.lost().doOnSuccess(none -> cancelAll()).cache();
         return lease.granted().thenMany(Flux.from(body).takeUntilOther(lost)).concatWith(Mono.defer(() -> {
             LeaseLostException loss = lease.loss();
             return loss == null ? Mono.empty() : Mono.error(loss);
@@ -106,16 +112,17 @@ final class LeasedWork {
             if (!enter(subscriber)) {
                 return;
             }
+            LeasedWork before = CURRENT.get();
+            CURRENT.set(this);
             try {
-                subtasks.run(
-                        subscriber,
-                        () -> invocation.onErrorComplete(error -> isCancelled).subscribe(subscriber));
+                invocation.onErrorComplete(error -> isCancelled).subscribe(subscriber);
             } catch (VirtualMachineError | LinkageError error) {
                 // Reactor rethrows these without a signal, which would leave the lease renewed indefinitely.
                 subscriber.dispose();
                 subscriber.hookOnError(
                         new IllegalStateException("The work of the " + lease.id + " threw " + error, error));
             } finally {
+                CURRENT.set(before);
                 exit();
                 returned.tryEmitEmpty();
             }
@@ -142,12 +149,14 @@ final class LeasedWork {
     void end() {
         synchronized (this) {
             lease.cancel();
+            hasEnded = true;
         }
-        if (enclosing != null) {
-            enclosing.setNested(this, true);
+        LeasedWork outer = enclosing;
+        if (outer != null) {
+            outer.setNested(this, true);
         }
         boolean isLock = lease.id.kind() == LeaseName.Kind.LOCK && lease.wait != null;
-        if ((enclosing != null && enclosing.isCancelled) || (running != null && !isLock)) {
+        if ((outer != null && outer.isCancelled) || (running != null && !isLock)) {
             cancel();
         } else if (running != null) {
             gracePeriod()
@@ -165,11 +174,21 @@ final class LeasedWork {
             subscriber = takeRunning();
         }
         if (subscriber != null) {
-            settleAfter(Mono.never());
-            subscriber.dispose(); // first, so that the work cannot retry after the interrupt
-            interrupt();
+            try {
+                subscriber.dispose(); // first, so that the work cannot retry what the next steps make fail
+            } finally {
+                interrupt();
+                settleAfter(Mono.never());
+            }
         }
         nested().forEach(LeasedWork::cancel);
+    }
+
+    /** After a loss, not even protected branches may go on. */
+    private void cancelAll() {
+        cancel();
+        lease.branches.cancel();
+        nested().forEach(LeasedWork::cancelAll);
     }
 
     private synchronized void interrupt() {
@@ -187,7 +206,11 @@ final class LeasedWork {
 
     /** A node that cannot wait any longer leaves a claim that lasts for the grace period. */
     private void settleAfter(Mono<Void> end) {
-        end.or(runtime.aborted()).or(gracePeriod()).subscribe(null, null, settled::tryEmitEmpty);
+        end.or(gracePeriod())
+                .and(delay(lease.options.releaseDelay()))
+                .or(runtime.aborted())
+                .doOnSuccess(none -> lease.branches.cancel())
+                .subscribe(null, null, settled::tryEmitEmpty);
     }
 
     /** After {@link #end}, completes when the work does not block its subscribing thread. */
@@ -206,10 +229,16 @@ final class LeasedWork {
                 : Mono.empty();
     }
 
+    /** Returns whether nothing is known to run any longer, so that the lease is only kept as a precaution. */
+    synchronized boolean isLingering() {
+        return hasStarted && hasEnded && running == null && subscribing == null && lease.branches.isEmpty();
+    }
+
     void released() {
-        subtasks.close();
-        if (enclosing != null) {
-            enclosing.setNested(this, false);
+        LeasedWork outer = enclosing;
+        enclosing = null;
+        if (outer != null) {
+            outer.setNested(this, false);
         }
     }
 
@@ -241,10 +270,7 @@ final class LeasedWork {
 
         WorkSubscriber(FluxSink<T> sink) {
             this.sink = sink;
-            this.context = Context.of(sink.contextView())
-                    .put(LeasedWork.class, LeasedWork.this)
-                    .put(SubtaskTracker.class, subtasks)
-                    .put(CallObserver.class, subtasks);
+            this.context = Context.of(sink.contextView()).put(LeasedWork.class, LeasedWork.this);
         }
 
         @Override
@@ -264,13 +290,15 @@ final class LeasedWork {
 
         @Override
         protected void hookOnComplete() {
-            terminate(() -> settleAfter(subtasks.closeAfterSuccess()), sink::complete);
+            terminate(() -> settleAfter(lease.branches.drain()), sink::complete);
         }
 
-        /** A timeout within the work has cancelled a part of it, and another error may have. */
+        /** A timeout within the work has cancelled a part of it. */
         @Override
         protected void hookOnError(Throwable error) {
-            terminate(() -> settleAfter(isTimeout(error) ? Mono.never() : subtasks.close()), () -> sink.error(error));
+            terminate(
+                    () -> settleAfter(isTimeout(error) ? Mono.never() : lease.branches.drain()),
+                    () -> sink.error(error));
         }
 
         private void terminate(Runnable settle, Runnable signal) {

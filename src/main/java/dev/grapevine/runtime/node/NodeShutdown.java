@@ -178,7 +178,7 @@ public final class NodeShutdown {
         boolean hasTime = drainEnd > spent;
         return drainCalls()
                 .then(Mono.defer(this::drainSubscribers).subscribeOn(eventLoop()))
-                .then(awaitWork(leases::isIdle)) // last, because handlers take leases
+                .then(awaitWork(leases::isDrained)) // last, because handlers take leases
                 .doOnSuccess(none -> {
                     if (hasTime && elapsed() >= drainEnd) {
                         log.warn(
@@ -210,7 +210,7 @@ public final class NodeShutdown {
     private Mono<Void> handOver() {
         PeerLinks links = bound().links();
         return Flux.concat(
-                        awaitWork(() -> calls.jobs().isIdle() && leases.isIdle()), // those begun since the drain
+                        awaitWork(() -> calls.jobs().isIdle() && leases.isDrained()), // those begun since the drain
                         Mono.defer(this::releaseWork),
                         Mono.defer(() -> awaitEnd(
                                         logged("send pending events", hook.work()), Cutoff.RELEASE, eventLoop()))

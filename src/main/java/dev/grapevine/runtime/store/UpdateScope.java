@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.store;
 
 import dev.grapevine.bytes.Bytes;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,11 @@ final class UpdateScope {
 
     /** Is null unless another function has started this update. */
     final @Nullable NestedUpdate nesting;
+
+    volatile boolean hasNested;
+
+    /** Whether the current attempt is one of those that the store runs one at a time. */
+    volatile boolean isSerial;
 
     private volatile @Nullable Thread runner;
     private volatile boolean hasWritten;
@@ -35,14 +41,24 @@ final class UpdateScope {
         return CURRENT.get();
     }
 
-    /** Returns the thread that is inside the function now. */
-    @Nullable Thread runner() {
-        return runner;
+    boolean isRunning() {
+        return runner != null;
     }
 
-    /** Returns whether this is an update of a key, or with null of any key, of a store. */
-    boolean updates(WriteSequencer target, @Nullable Bytes updated) {
-        return store.equals(target) && (updated == null || key.equals(updated));
+    /** Returns whether the function waits for a future, a latch or the like. The JVM does not show for what. */
+    boolean isParked() {
+        Thread thread = runner;
+        return thread != null && LockSupport.getBlocker(thread) != null;
+    }
+
+    boolean updates(WriteSequencer target, Bytes updated) {
+        return store.equals(target) && key.equals(updated);
+    }
+
+    /** Returns whether this function, or one in which it is nested, is running in a store's serial lane. */
+    boolean holdsSerialLane(WriteSequencer target) {
+        return isRunning()
+                && ((isSerial && store.equals(target)) || (nesting != null && nesting.outer.holdsSerialLane(target)));
     }
 
     <V> @Nullable V apply(Function<@Nullable V, @Nullable V> change, @Nullable V current) {
@@ -55,6 +71,9 @@ final class UpdateScope {
         } finally {
             runner = null;
             CURRENT.set(before);
+            if (hasNested) {
+                NestedUpdate.returned(this);
+            }
         }
     }
 
@@ -72,7 +91,7 @@ final class UpdateScope {
             }
             hasWrittenOwnKey = true;
         }
-        if (nesting != null && nesting.isAwaited()) {
+        if (nesting != null && nesting.mayBeAwaited()) {
             nesting.outer.checkWrite(name, target, written);
         }
     }

@@ -74,7 +74,7 @@ final class WriteSequencer {
         List<Lane> lanes = UpdateScope.current() == null ? List.of(new Lane(caller(), key), shared) : List.of(shared);
         UnaryOperator<Mono<V>> queue = turn -> enqueue(lanes, key.length(), true, turn);
         Mono<V> update = call.apply(scope);
-        return nesting == null ? queue.apply(update) : nesting.track(nesting.queue(update, queue, false));
+        return nesting == null ? queue.apply(update) : nesting.track(nesting.queue(update, queue));
     }
 
     /**
@@ -84,12 +84,14 @@ final class WriteSequencer {
      * @param resume completes on a thread that may run the function
      */
     <V> Mono<V> attempt(UpdateScope scope, Supplier<Mono<Void>> resume, Mono<V> attempt) {
-        if (!scope.hasWritten() && resultBytes.get() <= MAX_RESULT_BYTES) {
+        boolean sharesTurn = scope.nesting != null && scope.nesting.outer.holdsSerialLane(this);
+        scope.isSerial = !sharesTurn && (scope.hasWritten() || resultBytes.get() > MAX_RESULT_BYTES);
+        if (!scope.isSerial) {
             return attempt;
         }
         UnaryOperator<Mono<V>> queue = turn -> enqueue(List.of(serial), 0, true, turn);
         Mono<V> resumed = resume.get().then(attempt);
-        return scope.nesting == null ? queue.apply(resumed) : scope.nesting.queue(resumed, queue, true);
+        return scope.nesting == null ? queue.apply(resumed) : scope.nesting.queue(resumed, queue);
     }
 
     /** Counts the result of an update function while it is being written. */

@@ -2,7 +2,6 @@ package dev.grapevine.runtime.support;
 
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
@@ -10,7 +9,10 @@ import reactor.core.Scannable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Determines whether the code that is subscribing to a call waits for it. Reactor's context does not show that. */
+/**
+ * Looks for proof that some code waits for a call, so that a deadlock fails early. A false result proves nothing, because
+ * a tracer's subscriber hides those behind it.
+ */
 public final class CallerInspector {
 
     private static final Set<String> PUBLISHERS = Set.of(Mono.class.getName(), Flux.class.getName());
@@ -18,52 +20,33 @@ public final class CallerInspector {
 
     private CallerInspector() {}
 
-    /** Returns whether this thread is within {@code block()} or one of its variants. */
-    public static boolean isBlocking() {
-        return StackWalker.getInstance()
-                .walk(frames -> frames.anyMatch(frame -> PUBLISHERS.contains(frame.getClassName())
-                        && frame.getMethodName().startsWith("block")));
+    /** Returns whether the caller's operators lead to a subscriber. */
+    public static boolean leadsTo(CoreSubscriber<?> caller, @Nullable Object subscriber) {
+        return operators(caller).anyMatch(operator -> operator.equals(subscriber));
     }
 
-    /** Returns whether the operators end in {@code block()} or one of its variants, on any thread. */
-    public static boolean endsInBlock(CoreSubscriber<?> caller) {
-        return isBlockingSubscriber(last(caller));
+    /** Returns whether the operators end in {@code block()}, and this thread has called that from within a class. */
+    public static boolean blocks(CoreSubscriber<?> caller, Class<?> within) {
+        return operators(caller).anyMatch(CallerInspector::isBlockingSubscriber)
+                && StackWalker.getInstance().walk(frames -> frames.dropWhile(frame -> !isBlockingMethod(frame))
+                        .anyMatch(frame -> frame.getClassName().equals(within.getName())));
     }
 
-    /** Returns whether the subscriber is that of {@code block()} or {@code toFuture()} itself, and no operator above it. */
-    public static boolean isAwaited(CoreSubscriber<?> caller) {
-        return operators(caller)
-                .dropWhile(operator -> operator.getClass().getName().contains("RestoringThreadLocals"))
-                .limit(1)
-                .anyMatch(first -> first instanceof Future || isBlockingSubscriber(first));
-    }
-
-    private static boolean isBlockingSubscriber(CoreSubscriber<?> subscriber) {
+    private static boolean isBlockingSubscriber(Object subscriber) {
         return subscriber.getClass().getName().startsWith("reactor.core.publisher.Blocking");
     }
 
-    /** Returns whether the operators end in a {@code subscribe()} or {@code toFuture()} of their own. */
-    public static boolean isDetached(CoreSubscriber<?> caller) {
-        CoreSubscriber<?> last = last(caller);
-        return last instanceof Future || last.getClass().getName().startsWith("reactor.core.publisher.Lambda");
+    private static boolean isBlockingMethod(StackWalker.StackFrame frame) {
+        return PUBLISHERS.contains(frame.getClassName())
+                && frame.getMethodName().startsWith("block");
     }
 
-    /** Returns the subscriber of an operator, or null for any other object. */
-    public static @Nullable CoreSubscriber<?> downstream(Object operator) {
-        return operator instanceof Scannable scannable
-                        && scannable.scanUnsafe(Scannable.Attr.ACTUAL) instanceof CoreSubscriber<?> subscriber
-                ? subscriber
-                : null;
-    }
-
-    /** Returns the subscriber and those downstream of it. */
-    public static Stream<CoreSubscriber<?>> operators(CoreSubscriber<?> caller) {
-        return Stream.<CoreSubscriber<?>>iterate(caller, Objects::nonNull, CallerInspector::downstream)
+    private static Stream<Object> operators(CoreSubscriber<?> caller) {
+        return Stream.<Object>iterate(caller, Objects::nonNull, CallerInspector::downstream)
                 .limit(MAX_OPERATORS);
     }
 
-    /** Returns the subscriber at the end of the operators. */
-    public static CoreSubscriber<?> last(CoreSubscriber<?> caller) {
-        return operators(caller).reduce(caller, (earlier, later) -> later);
+    private static @Nullable Object downstream(Object operator) {
+        return operator instanceof Scannable scannable ? scannable.scanUnsafe(Scannable.Attr.ACTUAL) : null;
     }
 }

@@ -11,6 +11,7 @@ import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.GrapevineJsonAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.GrapevineProperties;
+import dev.grapevine.spring.support.LeaseConfigurer;
 import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.PropertyText;
@@ -83,7 +84,7 @@ public class GrapevineHandlersAutoConfiguration {
             context.addApplicationListener(detector);
             detector.watch();
         }
-        return leases;
+        return new LeaseConfigurer(context.getEnvironment()).apply(leases); // also for the application's own node
     }
 
     /** Asks the node, because a customizer may have set the number. */

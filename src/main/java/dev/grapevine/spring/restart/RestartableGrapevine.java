@@ -41,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -54,8 +55,11 @@ public final class RestartableGrapevine implements Grapevine {
     private volatile Grapevine node;
     private final NodeScoped<Grapevine> streams;
     private final JobTransactions transactions;
+    private final UnaryOperator<Leases> leaseDefaults;
 
-    public RestartableGrapevine(Supplier<Grapevine> nodes, GrapevineTracing tracing) {
+    public RestartableGrapevine(
+            Supplier<Grapevine> nodes, GrapevineTracing tracing, UnaryOperator<Leases> leaseDefaults) {
+        this.leaseDefaults = leaseDefaults;
         this.transactions = new JobTransactions(() -> tracing, JobTransactions.TIMEOUT);
         this.nodes = nodes;
         this.node = nodes.get();
@@ -272,7 +276,7 @@ public final class RestartableGrapevine implements Grapevine {
 
     @Override
     public Leases leases(Replicas rule) {
-        return new RestartableLeases(new NodeScoped<>(() -> node, now -> now.leases(rule)));
+        return new RestartableLeases(new NodeScoped<>(() -> node, now -> leaseDefaults.apply(now.leases(rule))));
     }
 
     @Override

@@ -82,4 +82,14 @@ record RestartableLeases(NodeScoped<Leases> leases) implements Leases {
     public Leases withLeaseTime(Duration leaseTime) {
         return new RestartableLeases(leases.then(now -> now.withLeaseTime(leaseTime)));
     }
+
+    @Override
+    public Leases withGracePeriod(Duration gracePeriod) {
+        return new RestartableLeases(leases.then(now -> now.withGracePeriod(gracePeriod)));
+    }
+
+    @Override
+    public Leases withReleaseDelay(Duration releaseDelay) {
+        return new RestartableLeases(leases.then(now -> now.withReleaseDelay(releaseDelay)));
+    }
 }

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 @NullMarked
 class LeaseCoreTest {
 
-    private static final LeaseTerms MAJORITY = new LeaseTerms(Quorum.MAJORITY, SECONDS.toNanos(10));
-    private static final LeaseTerms ALL = new LeaseTerms(Quorum.ALL, SECONDS.toNanos(10));
+    private static final LeaseTerms MAJORITY = new LeaseTerms(Quorum.MAJORITY, SECONDS.toNanos(10), SECONDS.toNanos(5));
+    private static final LeaseTerms ALL = new LeaseTerms(Quorum.ALL, SECONDS.toNanos(10), SECONDS.toNanos(5));
     private static final long EXPIRY = MILLISECONDS.toNanos(9_500);
     private static final ClaimKey OWN = new ClaimKey("a/", "self");
     private static final ClaimKey RIVAL = new ClaimKey("a/", "rival");

@@ -55,7 +55,8 @@ class LeaseModelTest {
             random.setSeed(seed);
             nodes.clear();
             latest.clear();
-            LeaseTerms terms = new LeaseTerms(seed % 2 == 0 ? Quorum.ALL : Quorum.MAJORITY, SECONDS.toNanos(10));
+            LeaseTerms terms = new LeaseTerms(
+                    seed % 2 == 0 ? Quorum.ALL : Quorum.MAJORITY, SECONDS.toNanos(10), SECONDS.toNanos(5));
             for (int i = 0; i < 2 + seed / 2 % 4; i++) {
                 nodes.add(new Node("node-" + i, terms));
             }

@@ -86,7 +86,9 @@ class RestartableTest {
     void aPatternKeepsItsOptionsOnTheNextNode() {
         Duration patience = Duration.ofSeconds(30);
         RestartableGrapevine bean = new RestartableGrapevine(
-                () -> Grapevine.builder("restartable").bind("127.0.0.1:0").build(), GrapevineTracing.NONE);
+                () -> Grapevine.builder("restartable").bind("127.0.0.1:0").build(),
+                GrapevineTracing.NONE,
+                leases -> leases);
         TopicPattern<String> pattern =
                 bean.matching("a.*", Codecs.utf8()).with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED));
         bean.start().then(bean.stop()).block(patience);
@@ -111,7 +113,9 @@ class RestartableTest {
     void aMapKeepsItsViewsOnTheNextNode() {
         Duration patience = Duration.ofSeconds(30);
         RestartableGrapevine bean = new RestartableGrapevine(
-                () -> Grapevine.builder("restartable").bind("127.0.0.1:0").build(), GrapevineTracing.NONE);
+                () -> Grapevine.builder("restartable").bind("127.0.0.1:0").build(),
+                GrapevineTracing.NONE,
+                leases -> leases);
         Codec<Integer> numbers = new Codec<>() {
             @Override
             public String name() {
