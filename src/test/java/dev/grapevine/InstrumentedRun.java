@@ -17,9 +17,17 @@ public final class InstrumentedRun implements BeforeAllCallback {
     private static final String REGISTRAR = "org.springframework.security.config.annotation.web.configuration."
             + "SecurityReactorContextConfiguration$SecurityReactorContextSubscriberRegistrar";
 
+    private static volatile boolean isActive;
+
+    /** Returns whether subscribers are wrapped, so that no nesting is certain and a nested call fails after its wait. */
+    public static boolean isActive() {
+        return isActive;
+    }
+
     @Override
     public void beforeAll(ExtensionContext context) throws Exception {
         ((InitializingBean) BeanUtils.instantiateClass(Class.forName(REGISTRAR))).afterPropertiesSet();
+        isActive = true;
 
         assertThat(Mono.deferContextual(Mono::just).block().toString()).contains("SECURITY_CONTEXT_ATTRIBUTES");
         assertThat(Mono.never().hide().getClass().getSimpleName())

@@ -101,12 +101,15 @@ class UpdateIsolationTest extends LoopbackNodes {
 
     @Test
     void blockingOnAnUpdateOfItsOwnKeyFailsImmediately() {
+        String cause = InstrumentedRun.isActive()
+                ? "for more than 20 s. The likely cause is that it is nested in an update function that waits for it"
+                : "inside an update that it has to wait for";
         Mono<String> inner = map.update("a", value -> "inner");
         Mono<String> middle = other.update("c", value -> inner.block(PATIENCE));
         for (Mono<String> nested : List.of(inner, middle)) {
             StepVerifier.create(map.update("a", value -> nested.block(PATIENCE)))
-                    .expectErrorMessage("Cannot wait for an update of map 'm' inside an update that it has"
-                            + " to wait for. Chain the updates with then or flatMap instead")
+                    .expectErrorMessage("Cannot wait for an update of map 'm' " + cause
+                            + ". Chain the updates with then or flatMap instead")
                     .verify(PATIENCE);
         }
         assertThat(map.size()).isZero();

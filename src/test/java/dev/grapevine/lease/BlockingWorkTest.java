@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
+import dev.grapevine.InstrumentedRun;
 import dev.grapevine.TestScale;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.test.LoopbackCluster;
@@ -225,7 +226,8 @@ class BlockingWorkTest {
 
     @Test
     void workThatBlocksItsOwnThreadOnItsOwnLockIsRefusedImmediately() {
-        Mono<Lease> same = at(0).run("a", Duration.ofHours(1), Mono::just);
+        Duration wait = InstrumentedRun.isActive() ? Duration.ofMillis(50) : Duration.ofHours(1);
+        Mono<Lease> same = at(0).run("a", wait, Mono::just);
         Mono<Lease> other = at(0).run("b", Await.PATIENCE, lease -> Mono.fromCallable(same::block));
 
         for (Mono<Lease> inner : List.of(same, other)) {

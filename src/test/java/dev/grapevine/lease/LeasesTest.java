@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.InstrumentedRun;
 import dev.grapevine.LogLines;
 import dev.grapevine.TestScale;
 import dev.grapevine.bytes.Bytes;
@@ -270,7 +271,9 @@ class LeasesTest {
         assertThat(cluster.time().minus(start)).isBetween(ofSeconds(2), ofMillis(2_100));
         assertThat(failure(at(1).tryRun("b", outer -> at(1).run("b", Duration.ZERO, inner -> Mono.empty()))))
                 .hasMessage(
-                        "The lease 'b' is held by the work in which this call is nested, and leases are not reentrant");
+                        InstrumentedRun.isActive()
+                                ? "The lease 'b' is held by this member. Likely causes are a concurrent call, or that this one is nested in the holder's work: leases are not reentrant"
+                                : "The lease 'b' is held by the work in which this call is nested, and leases are not reentrant");
     }
 
     @Test

@@ -6,6 +6,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.grapevine.InstrumentedRun;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.simulation.SimulatedCluster;
 import java.time.Duration;
@@ -407,6 +408,10 @@ class WorkUnderLeaseTest {
                 .isInstanceOf(LeaseHeldException.class)
                 .hasMessageContaining("nested in the holder's work");
         assertAt(3, elapsed());
+
+        assertThat(failure(locked("a", at(0).lead("a", lease -> endless).then().cache())))
+                .hasMessageContaining("nested in the holder's work");
+        assertAt(23, elapsed());
     }
 
     @Test
@@ -425,7 +430,7 @@ class WorkUnderLeaseTest {
 
     @Test
     void aNestedLockOfTheSameNameFailsImmediately() {
-        Mono<Long> same = locked("a", endless);
+        Mono<Long> same = at(0).run("a", ofSeconds(2), lease -> endless);
 
         for (Mono<?> call : List.of(
                 locked("a", same),
@@ -438,7 +443,7 @@ class WorkUnderLeaseTest {
         assertThat(cluster.await(locked("a", at(0).tryRun("a", lease -> endless)), SOON))
                 .isFalse();
         assertThat(cluster.await(locked("a", at(0).once("a", SOON)), SOON)).isTrue();
-        assertThat(elapsed()).isLessThan(ofSeconds(1));
+        assertThat(elapsed()).isLessThan(ofSeconds(InstrumentedRun.isActive() ? 5 * 2 + 20 + 1 : 1));
     }
 
     @Test

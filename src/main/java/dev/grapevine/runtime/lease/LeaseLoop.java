@@ -265,7 +265,7 @@ final class LeaseLoop {
             }
         } else if (effect instanceof LeaseEffect.Held held) {
             String causes = held.owner().equals(self) && request.id.kind() == LeaseName.Kind.LOCK
-                    ? ". Likely causes are a concurrent call, or that this one is nested in the holder's work: leases are not reentrant"
+                    ? LeasedWork.LOCAL_CAUSES
                     : "";
             request.refuse(new LeaseHeldException(
                     "The " + request.id + " is held by " + describeOwner(held.owner()) + causes));

@@ -110,6 +110,7 @@ public final class LeaseRuntime {
                             Mono.just(new LeasedWork(this, request, caller)),
                             leased -> Mono.fromRunnable(() -> {
                                         leased.refuseReentry();
+                                        leased.limitNestedLeader(caller.currentContext());
                                         submit(leased);
                                     })
                                     .thenMany(leased.guard(body.apply(leased))),

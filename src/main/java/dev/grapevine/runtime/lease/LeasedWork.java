@@ -31,7 +31,11 @@ import reactor.util.context.Context;
  */
 final class LeasedWork {
 
+    static final String LOCAL_CAUSES =
+            ". Likely causes are a concurrent call, or that this one is nested in the holder's work: leases are not reentrant";
+
     private static final int MAX_CAUSES = 16;
+    private static final Duration NESTED_LEADER_WAIT = Duration.ofSeconds(20);
 
     /** The work that this thread is subscribing to, since {@code block()} passes on no context. */
     private static final ThreadLocal<@Nullable LeasedWork> CURRENT = new ThreadLocal<>();
@@ -82,11 +86,27 @@ final class LeasedWork {
     /** Throws if the holder of the name is certain to wait for this request. */
     void refuseReentry() {
         for (LeasedWork outer = waiter(); outer != null && outer.running != null; outer = outer.waiter()) {
-            if (outer.runtime.equals(runtime) && outer.lease.id.equals(lease.id)) {
+            if (outer.holdsNameOf(this)) {
                 throw new LeaseHeldException("The " + lease.id
                         + " is held by the work in which this call is nested, and leases are not reentrant");
             }
         }
+    }
+
+    /** A leader has no wait of its own, so one that has the context of its name's holder could wait for ever. */
+    void limitNestedLeader(Context context) {
+        LeasedWork outer = context.getOrDefault(LeasedWork.class, null);
+        if (lease.wait == null && outer != null && outer.holdsNameOf(this)) {
+            delay(NESTED_LEADER_WAIT).subscribe(null, null, () -> {
+                if (outer.holdsNameOf(this)) {
+                    lease.refuse(new LeaseHeldException("The " + lease.id + " is held by this member" + LOCAL_CAUSES));
+                }
+            });
+        }
+    }
+
+    private boolean holdsNameOf(LeasedWork other) {
+        return running != null && runtime.equals(other.runtime) && lease.id.equals(other.lease.id);
     }
 
     private @Nullable LeasedWork waiter() {
