@@ -36,6 +36,10 @@ final class NestedUpdate {
     private final WriteSequencer store;
     private final Bytes key;
     private final Function<Duration, Mono<Void>> timer;
+
+    /** Whether the function was in some {@code block()} when it started this update, and whether in one on this update. */
+    private volatile boolean isInBlock;
+
     private volatile boolean isBlocking;
 
     NestedUpdate(
@@ -56,7 +60,7 @@ final class NestedUpdate {
     }
 
     boolean mayBeAwaited() {
-        return isBlocking ? outer.isRunning() : outer.isParked();
+        return isInBlock ? outer.isRunning() : outer.isParked();
     }
 
     /** Keeps this update in the graph while it and the function run. */
@@ -71,7 +75,8 @@ final class NestedUpdate {
     }
 
     private NestedUpdate begin(CoreSubscriber<?> caller) {
-        isBlocking = outer.equals(UpdateScope.current()) && CallerInspector.blocks(caller, UpdateScope.class);
+        isInBlock = outer.equals(UpdateScope.current()) && CallerInspector.isInBlock(UpdateScope.class);
+        isBlocking = isInBlock && CallerInspector.blocks(caller, UpdateScope.class);
         synchronized (GRAPH) {
             if (waitsFor(outer, true, new HashSet<>())) {
                 throw deadlock(" inside an update that it has to wait for");

@@ -15,7 +15,8 @@ import reactor.core.publisher.Mono;
  */
 public final class CallerInspector {
 
-    private static final Set<String> PUBLISHERS = Set.of(Mono.class.getName(), Flux.class.getName());
+    private static final Set<String> PUBLISHERS =
+            Set.of(Mono.class.getName(), Flux.class.getName(), "reactor.core.publisher.NextProcessor");
     private static final int MAX_OPERATORS = 1_000;
 
     private CallerInspector() {}
@@ -27,9 +28,13 @@ public final class CallerInspector {
 
     /** Returns whether the operators end in {@code block()}, and this thread has called that from within a class. */
     public static boolean blocks(CoreSubscriber<?> caller, Class<?> within) {
-        return operators(caller).anyMatch(CallerInspector::isBlockingSubscriber)
-                && StackWalker.getInstance().walk(frames -> frames.dropWhile(frame -> !isBlockingMethod(frame))
-                        .anyMatch(frame -> frame.getClassName().equals(within.getName())));
+        return operators(caller).anyMatch(CallerInspector::isBlockingSubscriber) && isInBlock(within);
+    }
+
+    /** Returns whether this thread has called {@code block()} from within a class, though perhaps on another chain. */
+    public static boolean isInBlock(Class<?> within) {
+        return StackWalker.getInstance().walk(frames -> frames.dropWhile(frame -> !isBlockingMethod(frame))
+                .anyMatch(frame -> frame.getClassName().equals(within.getName())));
     }
 
     private static boolean isBlockingSubscriber(Object subscriber) {
