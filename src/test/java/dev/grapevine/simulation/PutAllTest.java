@@ -46,6 +46,20 @@ class PutAllTest {
     }
 
     @Test
+    void concurrentCallsWithACommonKeyShareTheirSyncsAndKeepTheirOrder() {
+        SimulatedCluster cluster = start(SimulatedCluster.builder().members(1).storage(SyncPolicy.ALWAYS));
+        ReplicatedMap<String, String> map = map(cluster, 0);
+        Duration latency = Duration.ofMillis(10);
+        cluster.disk(0).latency(latency);
+        Duration start = cluster.time();
+
+        cluster.await(Flux.range(0, 200).flatMap(i -> map.putAll(Map.of("latest", "v" + i, "k" + i, "v"))).then(), SOON);
+
+        assertThat(cluster.time().minus(start)).isLessThan(latency.multipliedBy(10));
+        assertThat(map.snapshot()).hasSize(201).containsEntry("latest", "v199");
+    }
+
+    @Test
     void aQuotaCountsTheEntriesThatAreStillInFlight() {
         SimulatedCluster cluster = start(SimulatedCluster.builder().members(1));
         ReplicatedMap<String, String> map = cluster.node(0)

@@ -254,31 +254,33 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     public Mono<Void> putAll(Flux<? extends Map.Entry<? extends K, ? extends V>> entries) {
         // The source may block, so it is subscribed to after its turn.
         return visible(Mono.defer(
-                () -> afterSync(null, 0, false, Mono::empty).then(writeAll(entries, sequencer.writeCheck(name())))));
+                () -> afterSync(null, 0, false, Mono::empty).then(store.ingress().writeAll(puts(entries, sequencer.writeCheck(name()))))));
     }
 
     @Override
     public Mono<Void> putAll(Map<? extends K, ? extends V> entries) {
-        return bulk(entries.keySet(), false, writeAll(Flux.fromIterable(entries.entrySet()), key -> {}));
+        return bulk(entries.keySet(), false, puts(Flux.fromIterable(entries.entrySet()), key -> {}));
     }
 
-    private Mono<Void> writeAll(Flux<? extends Map.Entry<? extends K, ? extends V>> entries, Consumer<Bytes> check) {
-        return store.ingress().writeAll(entries.map(entry -> {
+    private Flux<PendingWrite> puts(Flux<? extends Map.Entry<? extends K, ? extends V>> entries, Consumer<Bytes> check) {
+        return entries.map(entry -> {
             Input.Write write = prepare(entry.getKey(), entry.getValue());
             check.accept(write.key());
             return pending(write);
-        }));
+        });
     }
 
     @Override
     public Mono<Void> removeAll(Collection<? extends K> keys) {
         Flux<PendingWrite> removals = Flux.fromIterable(keys).map(key -> pending(write(encodeKey(key), null)));
-        return bulk(keys, true, store.ingress().writeAll(removals));
+        return bulk(keys, true, removals);
     }
 
-    private Mono<Void> bulk(Collection<? extends K> keys, boolean needsState, Mono<Void> writes) {
-        Mono<Void> call = Mono.defer(() -> afterSync(null, 0, needsState, () -> writes));
+    private Mono<Void> bulk(Collection<? extends K> keys, boolean needsState, Flux<PendingWrite> writes) {
         return visible(Mono.defer(() -> {
+            AtomicBoolean hasMore = new AtomicBoolean(true);
+            Mono<Void> session = store.ingress().writeAll(writes.doOnComplete(() -> hasMore.set(false)));
+            Mono<Void> call = Mono.defer(() -> afterSync(null, 0, needsState, () -> session));
             if (!store.ingress().isBound()) {
                 return call;
             }
@@ -292,7 +294,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             if (encoded.stream().anyMatch(sequencer::isPending)) {
                 joinEarly();
             }
-            return sequencer.writeAll(encoded, call);
+            return sequencer.writeAll(encoded, hasMore::get, call);
         }));
     }
 

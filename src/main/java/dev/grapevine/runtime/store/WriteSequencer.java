@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.store;
 
+import java.util.function.BooleanSupplier;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.runtime.support.InFlightCalls;
 import java.util.ArrayDeque;
@@ -22,8 +23,8 @@ import reactor.core.publisher.Operators;
 import reactor.util.context.Context;
 
 /**
- * Orders the writes of each key of one store. A single write is in order once it is subscribed to, but updates and bulk
- * writes reach the event loop later, so the caller's next writes of their keys wait for them. Updates of a key also wait
+ * Orders the writes of each key of one store. A single write is in order once it is subscribed to, but updates and large
+ * bulk writes reach the event loop later, so the caller's next writes of their keys wait for them. Updates of a key also wait
  * for each other, which only reduces contention: their compare-and-set makes them atomic. Thread-safe.
  *
  * <p>A caller is a thread, or the function of one update. A call is answered after its successors have started, because
@@ -57,13 +58,17 @@ final class WriteSequencer {
 
     /** Subscribes to a single write after the caller's earlier writes of the key. */
     Mono<Void> write(Bytes key, int length, Mono<Void> call) {
-        return enqueue(List.of(new Lane(caller(), key)), length, false, call);
+        return enqueue(List.of(new Lane(caller(), key)), length, () -> false, call);
     }
 
-    /** Runs a bulk write between the caller's earlier and later writes of the keys, which must be distinct. */
-    Mono<Void> writeAll(Collection<Bytes> keys, Mono<Void> call) {
+    /**
+     * Runs a bulk write between the caller's earlier and later writes of the keys, which must be distinct.
+     *
+     * @param hasMore whether the call has yet to queue some of its writes. If not, it is in order like a single write
+     */
+    Mono<Void> writeAll(Collection<Bytes> keys, BooleanSupplier hasMore, Mono<Void> call) {
         Object caller = caller();
-        return enqueue(keys.stream().map(key -> new Lane(caller, key)).toList(), 0, true, call);
+        return enqueue(keys.stream().map(key -> new Lane(caller, key)).toList(), 0, hasMore, call);
     }
 
     /** Runs an update like a bulk write, and after the other updates of its key. */
@@ -72,7 +77,7 @@ final class WriteSequencer {
         Lane shared = new Lane(this, key);
         // A function's next write must not wait for this update, which may be waiting for that function.
         List<Lane> lanes = UpdateScope.current() == null ? List.of(new Lane(caller(), key), shared) : List.of(shared);
-        UnaryOperator<Mono<V>> queue = turn -> enqueue(lanes, key.length(), true, turn);
+        UnaryOperator<Mono<V>> queue = turn -> enqueue(lanes, key.length(), () -> true, turn);
         Mono<V> update = call.apply(scope);
         return nesting == null ? queue.apply(update) : nesting.track(nesting.queue(update, queue));
     }
@@ -89,7 +94,7 @@ final class WriteSequencer {
         if (!scope.isSerial) {
             return attempt;
         }
-        UnaryOperator<Mono<V>> queue = turn -> enqueue(List.of(serial), 0, true, turn);
+        UnaryOperator<Mono<V>> queue = turn -> enqueue(List.of(serial), 0, () -> true, turn);
         Mono<V> resumed = resume.get().then(attempt);
         return scope.nesting == null ? queue.apply(resumed) : scope.nesting.queue(resumed, queue);
     }
@@ -111,7 +116,7 @@ final class WriteSequencer {
         return scope == null ? Thread.currentThread() : scope;
     }
 
-    private <T> Mono<T> enqueue(List<Lane> lanes, int length, boolean isHeld, Mono<T> call) {
+    private <T> Mono<T> enqueue(List<Lane> lanes, int length, BooleanSupplier isHeld, Mono<T> call) {
         return Mono.create(sink -> {
             Turn<T> turn = new Turn<>(call, sink, turns.acquire(length), isHeld);
             Cascade cascade = new Cascade();
@@ -200,8 +205,8 @@ final class WriteSequencer {
         private final MonoSink<T> sink;
         private final long length;
 
-        /** Whether its successors wait until it has terminated, rather than started. */
-        private final boolean isHeld;
+        /** Whether its successors wait until it has terminated, rather than started. Evaluated after its start. */
+        private final BooleanSupplier isHeld;
 
         private final List<Link> links = new ArrayList<>(2);
         private int predecessors;
@@ -211,7 +216,7 @@ final class WriteSequencer {
         /** The cascade that is inside {@link #start}. */
         private volatile @Nullable Cascade starter;
 
-        Turn(Mono<T> call, MonoSink<T> sink, long length, boolean isHeld) {
+        Turn(Mono<T> call, MonoSink<T> sink, long length, BooleanSupplier isHeld) {
             this.call = call;
             this.sink = sink;
             this.length = length;
@@ -224,7 +229,7 @@ final class WriteSequencer {
                 call.contextWrite(sink.contextView()).subscribe(this);
                 starter = null;
             }
-            if (!isHeld) {
+            if (!isHeld.getAsBoolean()) {
                 remove(this, cascade);
             }
         }

@@ -132,7 +132,7 @@ class WriteSequencerTest {
         List<String> started = new ArrayList<>();
         enqueue(gate.asMono()).subscribe();
         sequencer
-                .writeAll(List.of(A, B), Mono.fromRunnable(() -> started.add("bulk")))
+                .writeAll(List.of(A, B), () -> true, Mono.fromRunnable(() -> started.add("bulk")))
                 .subscribe();
         sequencer.write(B, 1, Mono.fromRunnable(() -> started.add("b"))).subscribe();
         sequencer
