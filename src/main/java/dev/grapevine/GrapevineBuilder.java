@@ -61,6 +61,9 @@ public final class GrapevineBuilder {
     /** The default {@linkplain #drainTimeout drain timeout}: 20 s. */
     public static final Duration DEFAULT_DRAIN_TIMEOUT = Duration.ofSeconds(20);
 
+    /** The default {@link #lastCopyTimeout}: 12 minutes, for Kubernetes' longest restart backoff and a slow start. */
+    public static final Duration DEFAULT_LAST_COPY_TIMEOUT = Duration.ofMinutes(12);
+
     /** The {@linkplain #seeds(String...) seed} for instances on one machine. */
     public static final String LOCAL_SEED = "local:";
 
@@ -88,6 +91,7 @@ public final class GrapevineBuilder {
     private long stateBudget = SystemEnvironment.defaultStateBudget();
     private @Nullable Duration shutdownTimeout;
     private @Nullable Duration drainTimeout;
+    private Duration lastCopyTimeout = DEFAULT_LAST_COPY_TIMEOUT;
     private @Nullable Disk disk;
     private SyncPolicy sync = SyncPolicy.EVERY_SECOND;
     private boolean daemon;
@@ -393,6 +397,22 @@ public final class GrapevineBuilder {
     }
 
     /**
+     * Sets how long a job that may have ended its worker waits for a second member, instead of starting on one that
+     * holds the last copy of the cluster's data and has no storage. It counts from the loss of a member, and applies to
+     * the jobs that this node has submitted or adopted. After a single shutdown, a job waits at most 5 minutes.
+     *
+     * @param timeout zero, which turns the wait off, or more; default 12 minutes
+     * @return this builder
+     */
+    public GrapevineBuilder lastCopyTimeout(Duration timeout) {
+        if (timeout.isNegative()) {
+            throw new IllegalArgumentException("lastCopyTimeout must not be negative, but was " + timeout);
+        }
+        this.lastCopyTimeout = timeout;
+        return this;
+    }
+
+    /**
      * Stores the replicated state on disk with {@link SyncPolicy#EVERY_SECOND}, so that it survives the end of all
      * members. By default it is held only in memory.
      *
@@ -567,6 +587,7 @@ public final class GrapevineBuilder {
                 effectiveSettings(),
                 backlogBytes,
                 stateBudget,
+                lastCopyTimeout,
                 shutdown,
                 disk,
                 sync,

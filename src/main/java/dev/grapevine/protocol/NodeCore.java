@@ -161,6 +161,10 @@ public final class NodeCore {
         overlay.configureDemand(limit, peer -> capabilities.supports(peer, Capability.KEPT_LINKS));
     }
 
+    public void setLastCopyTimeout(long nanos) {
+        calls.setLastCopyTimeout(nanos);
+    }
+
     /**
      * Processes one input.
      *

@@ -30,6 +30,7 @@ public final class SimulatedClusterBuilder {
     IntFunction<GrapevineObserver> observers = node -> GrapevineObserver.NONE;
     long backlogBytes = 64 << 20;
     long stateBudget = 48L << 30;
+    Duration lastCopyTimeout = GrapevineBuilder.DEFAULT_LAST_COPY_TIMEOUT;
 
     @Nullable SyncPolicy sync;
 
@@ -193,6 +194,17 @@ public final class SimulatedClusterBuilder {
      */
     public SimulatedClusterBuilder stateBudget(long bytes) {
         stateBudget = bytes;
+        return this;
+    }
+
+    /**
+     * Sets each member's {@link GrapevineBuilder#lastCopyTimeout}.
+     *
+     * @param timeout zero or more; default 12 minutes
+     * @return this builder
+     */
+    public SimulatedClusterBuilder lastCopyTimeout(Duration timeout) {
+        lastCopyTimeout = Objects.requireNonNull(timeout, "timeout");
         return this;
     }
 

@@ -26,6 +26,7 @@ final class NodeFactory {
     private static final String STATE_BUDGET = "grapevine.state.budget";
 
     private static final String SHUTDOWN_TIMEOUT = "grapevine.shutdown-timeout";
+    private static final String LAST_COPY_TIMEOUT = "grapevine.jobs.last-copy-timeout";
     private static final String MAX_PEERS = "grapevine.max-peers";
 
     private final GrapevineProperties properties;
@@ -67,6 +68,9 @@ final class NodeFactory {
         UnquotingBindHandler.bind(environment, SHUTDOWN_TIMEOUT, Duration.class)
                 .ifBound(timeout ->
                         PropertyValidator.valid(SHUTDOWN_TIMEOUT, timeout, () -> builder.shutdownTimeout(timeout)));
+        UnquotingBindHandler.bind(environment, LAST_COPY_TIMEOUT, Duration.class)
+                .map(timeout -> PropertyValidator.atLeast(LAST_COPY_TIMEOUT, timeout, Duration.ZERO))
+                .ifBound(builder::lastCopyTimeout);
         DataSize backlog = properties.topics().backlog();
         if (backlog != null) {
             PropertyValidator.valid("grapevine.topics.backlog", backlog, () -> builder.backlogBytes(backlog.toBytes()));

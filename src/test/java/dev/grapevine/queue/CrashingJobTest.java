@@ -1,5 +1,7 @@
 package dev.grapevine.queue;
 
+import reactor.core.publisher.Flux;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.LogLines;
@@ -51,6 +53,35 @@ class CrashingJobTest {
 
         assertThat(crashed).hasSizeBetween(isSent ? 2 : 4, isSent ? 5 : 4);
         assertDataSurvived(jobs, members, isSent ? 0 : 1);
+    }
+
+    /** The bulks and the prefetch hide from the survivors which jobs were running. */
+    @ParameterizedTest
+    @CsvSource({"1, 1, 0", "1, 5, 0", "1, 5, 700", "4, 1, 0", "4, 5, 0", "4, 5, 700", "16, 5, 700"})
+    @Tag("full")
+    void aCrashingJobInABacklogEndsAsTheOnlyDeadLetter(int concurrency, int bulks, int millis) {
+        for (int seed = 1; seed <= 4; seed++) {
+            long chosen = seed;
+            JobCluster jobs = new JobCluster(2, builder -> builder.seed(chosen).storage(SyncPolicy.EVERY_SECOND));
+            SimulatedCluster cluster = jobs.cluster;
+            String poison = String.valueOf(47 * seed);
+            jobs.await(Flux.range(0, 200).map(String::valueOf).window(200 / bulks).concatMap(jobs.queue(0)::enqueueAll).then());
+            cluster.onStart((member, node) -> node.queue("mails", Codecs.utf8())
+                    .work(concurrency, job -> {
+                        if (!job.value().equals(poison)) {
+                            return jobs.sleep(Duration.ofMillis(millis));
+                        }
+                        cluster.scheduler().schedule(() -> cluster.crash(member));
+                        jobs.sleep(SECOND.multipliedBy(15)).subscribe(due -> cluster.restart(member));
+                        return Mono.never();
+                    })
+                    .subscribe());
+
+            cluster.advance(Duration.ofMinutes(8));
+
+            assertThat(jobs.await(jobs.queue(0).deadJobs().map(DeadJob::value).collectList())).as("seed " + seed).containsExactly(poison);
+            assertThat(jobs.queue(0).stats().waiting()).isZero();
+        }
     }
 
     /** A grace period of 10 s is the kill after a failed liveness probe, and one of 30 s lets the shutdown end. */
@@ -188,7 +219,7 @@ class CrashingJobTest {
         });
 
         assertThat(jobs.cluster.time().minus(lostAt)).isBetween(Duration.ofSeconds(720), Duration.ofSeconds(750));
-        assertThat(lines).singleElement().asString().contains("queue 'mails'", "last copy");
+        assertThat(lines).singleElement().asString().contains("queue 'mails'", "last copy", "lastCopyTimeout", "grapevine.jobs.last-copy-timeout");
     }
 
     /** After a crash, the last member would wait for twelve minutes. */

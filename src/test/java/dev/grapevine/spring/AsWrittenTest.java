@@ -100,6 +100,11 @@ class AsWrittenTest {
     }
 
     @Test
+    void aNegativeLastCopyTimeoutIsRefused(CapturedOutput output) {
+        assertFails(output, "grapevine.jobs.last-copy-timeout", "GRAPEVINE_JOBS_LAST_COPY_TIMEOUT=-1s", "GRAPEVINE_CLUSTER=orders");
+    }
+
+    @Test
     void aMissingUnitIsReportedBeforeTheFailureThatItCauses(CapturedOutput output) {
         assertFails(output, "Write 5s or 5ms.", "GRAPEVINE_MEMBERSHIP_PROBE_INTERVAL=5", "GRAPEVINE_CLUSTER=orders");
     }

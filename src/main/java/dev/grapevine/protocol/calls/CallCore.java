@@ -79,6 +79,11 @@ public final class CallCore {
         this.executor = new CallExecutor(sessions, cluster, step);
     }
 
+    /** Sets how long jobs are kept from the last copy of the data. Initially they are not. */
+    public void setLastCopyTimeout(long nanos) {
+        lastCopy.timeoutNanos = nanos;
+    }
+
     public void begin(Time now) {
         if (step.begin(now, sessions.hasSessions())) {
             isTouched = true;
@@ -315,6 +320,7 @@ public final class CallCore {
 
         @Override
         public void introduced(Session session) {
+            session.knowsWorkers = true;
             directory.memberChanged(session.peer.origin());
         }
 
@@ -368,6 +374,9 @@ public final class CallCore {
             requests.sessionEnded(session);
             jobs.sessionEnded(session, cluster.hasLeft(session.peer.origin()));
             executor.sessionEnded(session);
+            if (session.knowsWorkers && session.workers.size() < MAX_HANDLERS) {
+                step.emit(new CallEvent.SessionEnded(session.peer.origin(), session.workers));
+            }
         }
     }
 }

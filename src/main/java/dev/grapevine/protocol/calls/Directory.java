@@ -93,6 +93,9 @@ final class Directory {
             step.reject(RejectReason.TOO_MANY_STREAMS, session, "more than " + CallCore.MAX_HANDLERS + " offers");
             return;
         }
+        if (offer.name().isQueue() && session.workers.size() < CallCore.MAX_HANDLERS) {
+            session.workers.merge(offer.name(), offer.concurrency(), Math::max);
+        }
         Responder responder = new Responder(session, offer.name(), offer.concurrency());
         session.offers.put(offer.name(), responder);
         entry(offer.name()).offers.add(responder);

@@ -1,5 +1,7 @@
 package dev.grapevine.protocol.calls;
 
+import java.util.Objects;
+import java.util.Comparator;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.frame.CallMessage;
@@ -58,6 +60,7 @@ final class JobDispatcher {
     private final TreeSet<OpenJob> delayed = new TreeSet<>(OpenJob.BY_RETRY_TIME);
 
     private long arrivals;
+    private long sends;
 
     JobDispatcher(
             SessionTable sessions, Directory directory, LastCopyGuard lastCopy, CallStep step, RandomGenerator random) {
@@ -128,6 +131,7 @@ final class JobDispatcher {
         job.backlog.take(job);
         job.worker = worker;
         job.sentAt = step.now();
+        job.sequence = sends++;
         if (job.concurrency() != JobPolicy.UNLIMITED) {
             worker.suspects.add(job);
         }
@@ -251,7 +255,14 @@ final class JobDispatcher {
         job.backlog.stalls.attemptEnded();
         job.backlog.stalls.attemptFailed();
         job.undecodableSince = null;
-        countAttempt(job, worker, cause, detail);
+        countAttempt(job, worker, JobPolicy.isInterruption(cause) ? interrupted(job, worker, cause) : cause, detail);
+    }
+
+    /** Jobs beyond the concurrency were prefetched. Those of {@code send} keep the cause, which their caller may see. */
+    private static Cause interrupted(OpenJob job, Responder worker, Cause cause) {
+        boolean mayHaveRun = worker.interrupted++ < worker.concurrency;
+        job.mayEndWorker |= mayHaveRun;
+        return mayHaveRun || !job.submit.policy().isStored() ? cause : Cause.DISPLACED;
     }
 
     private void takeBackFailed(OpenJob job, Responder worker) {
@@ -298,11 +309,14 @@ final class JobDispatcher {
     /** A worker that dies after it has announced its leave has departed, not crashed. */
     void sessionEnded(Session session, boolean hasLeft) {
         if (session.openCalls > 0) {
-            for (OpenJob job : List.copyOf(open.values())) {
-                if (job.worker != null && job.worker.session == session) {
-                    lastCopy.memberLost();
-                    failed(job, job.worker, hasLeft ? Cause.ABANDONED : Cause.RESPONDER_LOST, step.recentPause());
-                }
+            List<OpenJob> lost = open.values().stream()
+                    .filter(job -> job.worker != null && job.worker.session == session)
+                    .sorted(Comparator.comparingLong(job -> job.sequence))
+                    .toList();
+            Cause cause = hasLeft ? Cause.ABANDONED : Cause.RESPONDER_LOST;
+            for (OpenJob job : lost) {
+                lastCopy.memberLost();
+                failed(job, Objects.requireNonNull(job.worker), cause, step.recentPause());
             }
         }
     }

@@ -10,12 +10,6 @@ import org.jspecify.annotations.Nullable;
 /** Keeps the jobs that have lost a worker away from a member whose crash would lose the cluster's data. */
 final class LastCopyGuard {
 
-    /**
-     * How long a lost member has to be replaced: Kubernetes' longest restart backoff, 5 minutes, and a slow start. It counts
-     * from the loss, so that jobs do not wait one after another.
-     */
-    private static final long WAIT_NANOS = 720_000_000_000L;
-
     /** One shutdown is usually a deploy or a scale-down, after which no other member may come. */
     private static final long FIRST_SHUTDOWN_WAIT_NANOS = 300_000_000_000L;
 
@@ -26,6 +20,9 @@ final class LastCopyGuard {
     private final Set<Origin> copies = new HashSet<>();
 
     private @Nullable Long lostAt;
+
+    /** How long a lost member has to be replaced. It counts from the loss, so that jobs do not wait one after another. */
+    long timeoutNanos;
 
     LastCopyGuard(ClusterView cluster, CallStep step) {
         this.cluster = cluster;
@@ -46,13 +43,11 @@ final class LastCopyGuard {
 
     /** A member that is leaving protects nothing, because its jobs would otherwise end with it. */
     boolean protects(Responder worker, History job) {
-        if (!job.hasLostWorker()) {
-            return false;
-        }
         if (copies.removeIf(cluster::hasLeft)) { // its jobs return before its link ends
             memberLost();
         }
-        long wait = job.crashes() == 0 && job.departures().count() == 1 ? FIRST_SHUTDOWN_WAIT_NANOS : WAIT_NANOS;
+        boolean isFirstShutdown = job.crashes() == 0 && job.departures().count() == 1;
+        long wait = isFirstShutdown ? Math.min(FIRST_SHUTDOWN_WAIT_NANOS, timeoutNanos) : timeoutNanos;
         return lostAt != null
                 && !step.hasPassed(lostAt + wait)
                 && copies.stream().allMatch(worker.origin()::equals)

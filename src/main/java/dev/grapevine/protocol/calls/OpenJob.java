@@ -40,6 +40,12 @@ final class OpenJob {
     /** When the job was sent to its worker. */
     long sentAt;
 
+    /** Orders the jobs of a worker, which starts them as they arrive. */
+    long sequence;
+
+    /** Whether it may have been running on a worker that crashed or shut down. */
+    boolean mayEndWorker;
+
     /** The end of the backoff after the last failed attempt. */
     long retryAt;
 
@@ -51,6 +57,7 @@ final class OpenJob {
         this.arrival = arrival;
         this.key = submit.key();
         this.history = submit.history();
+        this.mayEndWorker = history.hasLostWorker();
         this.retryAt = now;
     }
 
@@ -71,7 +78,7 @@ final class OpenJob {
 
     /** Returns a value that is equal for the jobs that suit the same workers. */
     Object route() {
-        return List.of(new TreeSet<>(history.failedWorkers()), undecodableOn, history.hasLostWorker(), concurrency());
+        return List.of(new TreeSet<>(history.failedWorkers()), undecodableOn, mayEndWorker, concurrency());
     }
 
     boolean hasAttemptsToSpare() {

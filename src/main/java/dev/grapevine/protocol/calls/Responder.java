@@ -27,6 +27,9 @@ final class Responder {
     /** The worker's jobs that are suspected of crashing workers. */
     final List<OpenJob> suspects = new ArrayList<>();
 
+    /** The number of jobs that the end of the worker has interrupted. */
+    int interrupted;
+
     final WorkerHealth health = new WorkerHealth();
 
     /** The recent failures of requests, less the successes. */

@@ -67,7 +67,7 @@ final class RetryRouter {
     private int penalty(OpenJob job, Responder worker) {
         return penalty(job, worker.origin())
                 + (worker.health.isThrottled() ? THROTTLED : 0)
-                + (lastCopy.protects(worker, job.history) ? HOLDS_LAST_COPY : 0);
+                + (job.mayEndWorker && lastCopy.protects(worker, job.history) ? HOLDS_LAST_COPY : 0);
     }
 
     private static int penalty(OpenJob job, Origin worker) {

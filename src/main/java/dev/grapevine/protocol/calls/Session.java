@@ -23,6 +23,12 @@ final class Session {
     /** The peer's offers. */
     final Map<CallName, Responder> offers = new LinkedHashMap<>();
 
+    /** The highest concurrency that the peer has offered per queue. A withdrawn worker may still be running jobs. */
+    final Map<CallName, Integer> workers = new LinkedHashMap<>();
+
+    /** Whether all of the peer's offers have arrived, on any link. */
+    boolean knowsWorkers;
+
     /** The peer's open calls by their ids. */
     final Map<Long, Execution> executions = new LinkedHashMap<>();
 

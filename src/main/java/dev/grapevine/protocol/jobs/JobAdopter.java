@@ -1,9 +1,16 @@
 package dev.grapevine.protocol.jobs;
 
+import java.util.Iterator;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallEvent.Cause;
-import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.step.JobPolicy;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -35,9 +42,10 @@ final class JobAdopter {
 
     private static final long RANK_NANOS = 2 * SECOND;
 
-    /** The number of jobs at the head of a lane that a lost owner may have been running. */
-    private static final int SUSPECTS_PER_LANE = 256;
+    /** Assumed for an owner that this member never met. If it were too low, a crashing job would escape its count. */
+    private static final int UNKNOWN_CONCURRENCY = 256;
 
+    private static final int MAX_FORMER_PEERS = 256;
     private static final int MIN_KEPT = 32;
     private static final int JOBS_PER_AGREEMENT = 4_096;
 
@@ -48,6 +56,9 @@ final class JobAdopter {
     private final JobEffects out;
     private final long startedAt;
 
+    /** The concurrency of the workers of the peers whose sessions ended last. */
+    private final Map<Origin, Map<CallName, Integer>> formerPeers = new LinkedHashMap<>();
+
     private int budget = JOBS_PER_AGREEMENT;
 
     JobAdopter(JobIndex index, JobTable table, FailureRecorder failures, Predicate<String> isOpen, JobEffects out) {
@@ -57,6 +68,14 @@ final class JobAdopter {
         this.isOpen = isOpen;
         this.out = out;
         this.startedAt = index.now().nanos();
+    }
+
+    void sessionEnded(Origin peer, Map<CallName, Integer> workers) {
+        formerPeers.remove(peer);
+        formerPeers.put(peer, workers);
+        if (formerPeers.size() > MAX_FORMER_PEERS) {
+            formerPeers.remove(formerPeers.keySet().iterator().next());
+        }
     }
 
     /**
@@ -73,7 +92,7 @@ final class JobAdopter {
             return startedAt + STALE_NANOS - index.now().nanos();
         }
         for (JobOwner owner : gone) {
-            long rank = rank(owner.origin);
+            long rank = rank(owner.origin) + (isNewTo(owner) ? 2 : 0);
             for (JobLane lane : List.copyOf(owner.lanes.values())) {
                 long wait = untilAdoption(lane, rank, context.isMinority(), isLast);
                 if (wait > 0) {
@@ -114,6 +133,14 @@ final class JobAdopter {
                 .forEach(entry -> table.update(entry, entry.state.with(JobState.Phase.QUEUED, index.self)));
     }
 
+    /** The replacement of a lost owner gives way to the members that know which workers it had. */
+    private boolean isNewTo(JobOwner owner) {
+        return owner.releasedAt == null
+                && !formerPeers.containsKey(owner.origin)
+                && index.members().size() > 1
+                && index.now().nanos() - startedAt < STALE_NANOS;
+    }
+
     private long rank(Origin owner) {
         long mine = score(owner, index.self);
         return index.members().stream()
@@ -152,13 +179,17 @@ final class JobAdopter {
         if (budget == JOBS_PER_AGREEMENT) {
             out.afterAgreement(() -> budget = JOBS_PER_AGREEMENT);
         }
+        QueueIndex queue = lane.key.queue();
+        Map<CallName, Integer> workers = formerPeers.get(owner.origin);
+        int concurrency = workers == null ? UNKNOWN_CONCURRENCY : workers.getOrDefault(queue.name, 0);
+        Set<Long> suspects = hasLeft ? Set.of() : owner.suspects.computeIfAbsent(queue.name, name -> suspects(owner, queue, concurrency));
+        Cause loss = hasLeft ? Cause.ABANDONED : Cause.RESPONDER_LOST;
         for (; budget > 0 && !lane.due.isEmpty(); budget--) {
             JobEntry entry = lane.due.first();
             if (entry.state.isRunning()) {
-                failures.record(entry, entry.state.attempts() + 1, hasLeft ? Cause.ABANDONED : Cause.RESPONDER_LOST);
-            } else if (!hasLeft && mayHaveRun(entry, lane)) {
-                lane.suspected++;
-                failures.record(entry, entry.state.attempts(), Cause.RESPONDER_LOST);
+                failures.record(entry, entry.state.attempts() + 1, lane.interrupted++ < concurrency ? loss : Cause.DISPLACED);
+            } else if (suspects.contains(entry.state.serial())) {
+                failures.record(entry, entry.state.attempts(), loss);
             } else {
                 table.update(entry, entry.state.with(JobState.Phase.QUEUED, index.self));
             }
@@ -166,13 +197,32 @@ final class JobAdopter {
         }
     }
 
-    /** An owner that is also the worker takes with it the knowledge of what it ran. Suspects are marked before they run. */
-    private boolean mayHaveRun(JobEntry entry, JobLane lane) {
-        Time lostAt = lane.owner.absentSince;
-        return lostAt != null
-                && !lane.hasSuspects()
-                && lane.suspected < SUSPECTS_PER_LANE
-                && entry.state.time() <= lostAt.wallMillis()
-                && !entry.queue.isBlocked(entry);
+    /**
+     * Returns the serials of the unmarked jobs that a lost owner's own worker may have been running. Other workers have
+     * claimed theirs, so these are the oldest that remain, from each lane in turn.
+     */
+    private static Set<Long> suspects(JobOwner owner, QueueIndex queue, int concurrency) {
+        long lostAt = Objects.requireNonNull(owner.absentSince).wallMillis();
+        long free = concurrency;
+        Queue<Iterator<JobEntry>> turns = new ArrayDeque<>();
+        for (JobLane lane : queue.lanes) {
+            if (lane.owner == owner && lane.key.group() == JobLane.RUNNING) {
+                // Earlier suspects are marked while they wait for capacity, and must not shield the job that has it.
+                free -= lane.due.stream().filter(entry -> entry.concurrency() == JobPolicy.UNLIMITED).count();
+            } else if (lane.owner == owner && !lane.hasSuspects()) {
+                turns.add(lane.due.stream()
+                        .filter(entry -> entry.state.time() <= lostAt && !entry.isPlaceholder && !queue.isBlocked(entry))
+                        .iterator());
+            }
+        }
+        Set<Long> serials = new HashSet<>();
+        while (serials.size() < free && !turns.isEmpty()) {
+            Iterator<JobEntry> lane = turns.remove();
+            if (lane.hasNext()) {
+                serials.add(lane.next().state.serial());
+                turns.add(lane);
+            }
+        }
+        return serials;
     }
 }

@@ -195,6 +195,11 @@ public final class JobCore {
         }
     }
 
+    /** Takes note of the workers that a peer had. Needs no turn. */
+    public void sessionEnded(CallEvent.SessionEnded ended) {
+        adopter.sessionEnded(ended.peer(), ended.workers());
+    }
+
     /** Does what is due, and returns the nanoseconds until the next turn is needed, or {@code Long.MAX_VALUE}. */
     public long advance() {
         long next = workers.removeDone(context.isLeaving);

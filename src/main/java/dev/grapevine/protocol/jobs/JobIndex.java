@@ -321,6 +321,7 @@ final class JobIndex {
         if (owner.origin.equals(self) || members.contains(owner.origin)) {
             owner.absentSince = null;
             owner.isReported = false;
+            owner.suspects.clear();
             owner.lanes.values().forEach(JobLane::endAdoption);
         } else if (owner.absentSince == null) {
             owner.absentSince = now;

@@ -29,8 +29,8 @@ final class JobLane {
     /** Whether this member has begun to adopt the lane. */
     boolean isAdopting;
 
-    /** The number of adopted jobs that this member has counted a crash for. */
-    int suspected;
+    /** The number of running jobs that this member has adopted. */
+    int interrupted;
 
     JobLane(JobOwner owner, Key key, long now) {
         this.owner = owner;
@@ -45,6 +45,6 @@ final class JobLane {
 
     void endAdoption() {
         isAdopting = false;
-        suspected = 0;
+        interrupted = 0;
     }
 }

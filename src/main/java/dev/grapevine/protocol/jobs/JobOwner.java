@@ -1,5 +1,7 @@
 package dev.grapevine.protocol.jobs;
 
+import dev.grapevine.protocol.frame.CallName;
+import java.util.Set;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Time;
 import java.util.LinkedHashMap;
@@ -11,6 +13,9 @@ final class JobOwner {
 
     final Origin origin;
     final Map<JobLane.Key, JobLane> lanes = new LinkedHashMap<>();
+
+    /** The serials of the jobs that its loss counts for, by queue. They are chosen once, before the first is adopted. */
+    final Map<CallName, Set<Long>> suspects = new LinkedHashMap<>();
 
     /** The number of its jobs, without dead letters. */
     int jobs;

@@ -1,5 +1,7 @@
 package dev.grapevine.protocol.step;
 
+import dev.grapevine.membership.Origin;
+import java.util.Map;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.frame.CallMessage;
@@ -55,6 +57,8 @@ public sealed interface CallEvent {
         RESPONDER_LOST,
         /** The responder cancelled its handler. */
         ABANDONED,
+        /** A member that had an enqueued job is gone, but cannot have been running it. */
+        DISPLACED,
         /** The caller cancelled. */
         CANCELLED,
         /** This member stopped. */
@@ -95,6 +99,9 @@ public sealed interface CallEvent {
 
     /** The members that serve a name changed. They are sorted by origin. */
     record RespondersChanged(CallName name, List<Member> responders) implements CallEvent {}
+
+    /** The session with a peer ended, in which it had workers of this concurrency, by queue. */
+    record SessionEnded(Origin peer, Map<CallName, Integer> workers) implements CallEvent {}
 
     /**
      * Runs a handler. A prefetched job exceeds the concurrency, and starts as soon as another one ends: waiting for the

@@ -110,8 +110,9 @@ public record JobPolicy(int maxAttempts, long minBackoff, long maxBackoff, long 
         return cause == Cause.ABANDONED || cause == Cause.CANCELLED || cause == Cause.STOPPED;
     }
 
-    private static boolean isInterruption(Cause cause) {
-        return cause == Cause.RESPONDER_LOST || isDeparture(cause);
+    /** Returns whether an attempt has ended with a member, rather than through its handler. */
+    public static boolean isInterruption(Cause cause) {
+        return cause == Cause.RESPONDER_LOST || cause == Cause.DISPLACED || isDeparture(cause);
     }
 
     /** Returns an exponential backoff, plus up to a quarter of jitter. */

@@ -86,7 +86,7 @@ final class CallErrors {
                         call + " timed out after " + Duration.ofNanos(timeout).toMillis() + " ms ("
                                 + (name.isQueue() ? "QueueOptions" : "CallOptions") + ".withTimeout)",
                         responder);
-            case RESPONDER_LOST ->
+            case RESPONDER_LOST, DISPLACED ->
                 new OutcomeUnknownException(call + " has no result: " + describeLoss(failed), responder);
             case ABANDONED ->
                 new OutcomeUnknownException(call + " was cancelled there, because its handler stopped", responder);

@@ -221,7 +221,7 @@ public final class CallRuntime {
                     context.node().get(),
                     LogSanitizer.sanitize(stalled.queue().toString()),
                     explain(stalled.cause()));
-        } else {
+        } else if (!(event instanceof CallEvent.SessionEnded)) {
             throw new IllegalStateException(
                     "No handler for event " + event.getClass().getSimpleName());
         }
@@ -239,7 +239,8 @@ public final class CallRuntime {
                 "whose workers cannot decode some of them; start a worker with the sender's version and codec";
             case LAST_COPY ->
                 "because they may have crashed a member, and their worker holds the last copy of the cluster's data."
-                        + " They start when another member is ready, or after at most 12 minutes";
+                        + " They start when another member is ready, or at the latest after lastCopyTimeout"
+ + " (grapevine.jobs.last-copy-timeout); 0 turns this wait off";
         };
     }
 

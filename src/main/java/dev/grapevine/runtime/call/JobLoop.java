@@ -331,6 +331,8 @@ public final class JobLoop {
             }
         } else if (event instanceof CallEvent.RespondersChanged && isActive) {
             wake();
+        } else if (event instanceof CallEvent.SessionEnded ended) {
+            core.sessionEnded(ended);
         } else if (event instanceof CallEvent.Abort abort) {
             Long deadline = executions.get(abort.execution());
             if (deadline != null) {

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.node;
 
+import java.time.Duration;
 import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.discovery.SeedRegistry;
 import dev.grapevine.membership.Address;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param epoch the epoch of this start, or null to use the wall clock
  * @param backlogBytes the budget of the subscriber backlog
  * @param stateBudget the budget of all stores and enqueued jobs, in bytes
+ * @param lastCopyTimeout how long suspected jobs are kept from the last copy of the data
  * @param shutdown the time limits of a stop
  * @param disk where the stores are persisted, or null to hold them only in memory
  * @param transport creates the transport when the node binds
@@ -53,6 +55,7 @@ public record NodeConfig(
         NodeSettings settings,
         long backlogBytes,
         long stateBudget,
+        Duration lastCopyTimeout,
         ShutdownTimeouts shutdown,
         @Nullable Disk disk,
         SyncPolicy sync,

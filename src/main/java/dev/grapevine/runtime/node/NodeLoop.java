@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.node;
 
+import dev.grapevine.internal.Durations;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
@@ -63,6 +64,7 @@ final class NodeLoop {
         this.antiEntropy =
                 new AntiEntropyPipeline(node.views(), node.log(), node.observer(), node.commands(), eventLoop);
         this.dispatcher = new EffectDispatcher(self.origin(), node, eventLoop, links, admission);
+        core.setLastCopyTimeout(Durations.toNanos(node.config().lastCopyTimeout(), Long.MAX_VALUE / 4));
         core.setMaxConnections(bound.transport().limits().maxConnections());
         node.handshake().setMembershipCheck(core::refusalOf);
         node.handshake().onRedial(peer -> node.commands().accept(new Input.Redialled(peer)));

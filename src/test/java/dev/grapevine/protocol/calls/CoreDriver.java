@@ -1,5 +1,7 @@
 package dev.grapevine.protocol.calls;
 
+import dev.grapevine.GrapevineBuilder;
+
 import static dev.grapevine.protocol.calls.CallFixtures.MAX_PAYLOAD;
 import static dev.grapevine.protocol.calls.CallFixtures.SECOND;
 import static dev.grapevine.protocol.calls.CallFixtures.member;
@@ -58,6 +60,7 @@ final class CoreDriver implements ClusterView {
         self = member(number);
         present.put(self.origin(), self);
         core = new CallCore(self, MAX_PAYLOAD, this, new Random(number), this::record);
+        core.setLastCopyTimeout(GrapevineBuilder.DEFAULT_LAST_COPY_TIMEOUT.toNanos());
         lifecycle.enter(Phase.JOINED);
     }
 
@@ -142,6 +145,7 @@ final class CoreDriver implements ClusterView {
     /** Returns the events since the last time, except the changes of responders. */
     List<CallEvent> takeEvents() {
         events.removeIf(CallEvent.RespondersChanged.class::isInstance);
+        events.removeIf(CallEvent.SessionEnded.class::isInstance);
         List<CallEvent> taken = List.copyOf(events);
         events.clear();
         return taken;

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.node;
 
+import java.time.Duration;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
@@ -63,6 +64,7 @@ final class NodeFixture {
                 NodeSettings.DEFAULT,
                 1L << 30,
                 1L << 30,
+                Duration.ZERO,
                 ShutdownTimeouts.of(null, null, NodeSettings.DEFAULT),
                 null,
                 SyncPolicy.EVERY_SECOND,
