@@ -160,14 +160,14 @@ final class JobWorkload extends Workload {
     @Override
     void verify() {
         long began = now();
-        while (!isIdle() && now() < began + 900_000) {
-            run.cluster.advance(Duration.ofSeconds(1));
-        }
+        drainUntil(began + 15_000);
+        long late = lateJobs();
+        drainUntil(began + 900_000);
         audit.check(
                 "a healed queue drains promptly",
                 now() - began <= 15_000,
-                () -> "it took " + (now() - began) + " ms from " + began,
-                unless("interrupted jobs back off", () -> isIdle() && timeline.hasLostMemberSince(0)),
+                () -> "it took " + (now() - began) + " ms from " + began + " for " + late + " jobs",
+                unless("the jobs of lost workers back off", () -> isIdle() && late <= WorkQueue.DEFAULT_CONCURRENCY * timeline.lostMembersSince(0)),
                 unless(
                         "stale members wait",
                         () -> isIdle()
@@ -200,10 +200,26 @@ final class JobWorkload extends Workload {
                         && others.stream().allMatch(other -> timeline.survives(other, receipt.at)));
     }
 
+    private void drainUntil(long deadline) {
+        while (!isIdle() && now() < deadline) {
+            run.cluster.advance(Duration.ofSeconds(1));
+        }
+    }
+
+    /** The keyed jobs count as one, because the first holds back the others. */
+    private long lateJobs() {
+        long keyed = tickets.stream().filter(ticket -> ticket.kind == Kind.KEYED && !done.get(ticket.number)).count();
+        return Math.max(1, unfinished() - Math.max(0, keyed - 1));
+    }
+
     private boolean isIdle() {
+        return unfinished() == 0;
+    }
+
+    private long unfinished() {
         return timeline.servingSince(now()).stream()
                 .map(instance -> queue(instance, Kind.PLAIN).stats())
-                .allMatch(stats -> stats.waiting() + stats.delayed() + stats.retrying() == 0);
+                .mapToLong(stats -> stats.waiting() + stats.delayed() + stats.retrying()).max().orElse(0);
     }
 
     private static WorkQueue<String> queue(Instance instance, Kind kind) {

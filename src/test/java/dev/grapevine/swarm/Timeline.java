@@ -92,10 +92,14 @@ final class Timeline {
 
     /** Returns whether an instance was killed, or has stopped out of reach, which looks the same to the others. */
     boolean hasLostMemberSince(long from) {
+        return lostMembersSince(from) > 0;
+    }
+
+    long lostMembersSince(long from) {
         return instances.stream()
-                .anyMatch(lost -> !lost.isRunning()
+                .filter(lost -> !lost.isRunning()
                         && lost.exitedAt >= from
-                        && (lost.wasKilled || during(lost.leftAt, lost.exitedAt).anyMatch(Outage::separates)));
+                        && (lost.wasKilled || during(lost.leftAt, lost.exitedAt).anyMatch(Outage::separates))).count();
     }
 
     boolean hadFullDisk(int host) {
