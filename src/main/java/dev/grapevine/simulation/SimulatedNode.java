@@ -73,7 +73,7 @@ final class SimulatedNode extends SimulatedMember {
                 .settings(config.settings)
                 .backlogBytes(config.backlogBytes)
                 .stateBudget(config.stateBudget)
-.lastCopyTimeout(config.lastCopyTimeout)
+                .lastCopyTimeout(config.lastCopyTimeout)
                 .observer(GrapevineObserver.composite(List.of(tracer, config.observers.apply(index()))))
                 .transport(new SimulatedTransport(context().network(), host(), areSeedsExhaustive))
                 .environment(environment);

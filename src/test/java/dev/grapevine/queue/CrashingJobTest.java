@@ -1,7 +1,5 @@
 package dev.grapevine.queue;
 
-import reactor.core.publisher.Flux;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.LogLines;
@@ -18,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** A job that ends its process is kept from the last copy of the cluster's data. */
@@ -65,7 +64,11 @@ class CrashingJobTest {
             JobCluster jobs = new JobCluster(2, builder -> builder.seed(chosen).storage(SyncPolicy.EVERY_SECOND));
             SimulatedCluster cluster = jobs.cluster;
             String poison = String.valueOf(47 * seed);
-            jobs.await(Flux.range(0, 200).map(String::valueOf).window(200 / bulks).concatMap(jobs.queue(0)::enqueueAll).then());
+            jobs.await(Flux.range(0, 200)
+                    .map(String::valueOf)
+                    .window(200 / bulks)
+                    .concatMap(jobs.queue(0)::enqueueAll)
+                    .then());
             cluster.onStart((member, node) -> node.queue("mails", Codecs.utf8())
                     .work(concurrency, job -> {
                         if (!job.value().equals(poison)) {
@@ -79,7 +82,9 @@ class CrashingJobTest {
 
             cluster.advance(Duration.ofMinutes(8));
 
-            assertThat(jobs.await(jobs.queue(0).deadJobs().map(DeadJob::value).collectList())).as("seed " + seed).containsExactly(poison);
+            assertThat(jobs.await(jobs.queue(0).deadJobs().map(DeadJob::value).collectList()))
+                    .as("seed " + seed)
+                    .containsExactly(poison);
             assertThat(jobs.queue(0).stats().waiting()).isZero();
         }
     }
@@ -219,7 +224,10 @@ class CrashingJobTest {
         });
 
         assertThat(jobs.cluster.time().minus(lostAt)).isBetween(Duration.ofSeconds(720), Duration.ofSeconds(750));
-        assertThat(lines).singleElement().asString().contains("queue 'mails'", "last copy", "lastCopyTimeout", "grapevine.jobs.last-copy-timeout");
+        assertThat(lines)
+                .singleElement()
+                .asString()
+                .contains("queue 'mails'", "last copy", "lastCopyTimeout", "grapevine.jobs.last-copy-timeout");
     }
 
     /** After a crash, the last member would wait for twelve minutes. */

@@ -1,7 +1,5 @@
 package dev.grapevine.queue;
 
-import reactor.core.Disposable;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -9,10 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -22,7 +20,8 @@ class SuspectedJobsTest {
 
     private static final Duration SECOND = Duration.ofSeconds(1);
     private static final Duration RECOVERY = Duration.ofSeconds(30);
-    private static final List<String> ALL = IntStream.range(0, 60).mapToObj(String::valueOf).toList();
+    private static final List<String> ALL =
+            IntStream.range(0, 60).mapToObj(String::valueOf).toList();
 
     private final List<String> running = new ArrayList<>();
 
@@ -65,7 +64,10 @@ class SuspectedJobsTest {
     @ValueSource(ints = {60, 30, 15})
     void anOwnerWithAWorkerLeavesTheJobsThatItRan(int bulkSize) {
         JobCluster jobs = new JobCluster(2);
-        jobs.await(Flux.fromIterable(ALL).window(bulkSize).concatMap(jobs.queue(0)::enqueueAll).then());
+        jobs.await(Flux.fromIterable(ALL)
+                .window(bulkSize)
+                .concatMap(jobs.queue(0)::enqueueAll)
+                .then());
         hang(jobs);
         jobs.work(SECOND.multipliedBy(2), 1);
 
@@ -109,9 +111,12 @@ class SuspectedJobsTest {
     }
 
     private Disposable hang(JobCluster jobs) {
-        return jobs.await(jobs.queue(0).work(4, job -> job.value().equals("short")
-                ? Mono.empty()
-                : Mono.never().doFirst(() -> running.add(job.value()))));
+        return jobs.await(jobs.queue(0)
+                .work(
+                        4,
+                        job -> job.value().equals("short")
+                                ? Mono.empty()
+                                : Mono.never().doFirst(() -> running.add(job.value()))));
     }
 
     private static List<String> unfinished(JobCluster jobs) {

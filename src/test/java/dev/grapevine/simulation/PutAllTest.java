@@ -53,7 +53,11 @@ class PutAllTest {
         cluster.disk(0).latency(latency);
         Duration start = cluster.time();
 
-        cluster.await(Flux.range(0, 200).flatMap(i -> map.putAll(Map.of("latest", "v" + i, "k" + i, "v"))).then(), SOON);
+        cluster.await(
+                Flux.range(0, 200)
+                        .flatMap(i -> map.putAll(Map.of("latest", "v" + i, "k" + i, "v")))
+                        .then(),
+                SOON);
 
         assertThat(cluster.time().minus(start)).isLessThan(latency.multipliedBy(10));
         assertThat(map.snapshot()).hasSize(201).containsEntry("latest", "v199");

@@ -101,7 +101,11 @@ class AsWrittenTest {
 
     @Test
     void aNegativeLastCopyTimeoutIsRefused(CapturedOutput output) {
-        assertFails(output, "grapevine.jobs.last-copy-timeout", "GRAPEVINE_JOBS_LAST_COPY_TIMEOUT=-1s", "GRAPEVINE_CLUSTER=orders");
+        assertFails(
+                output,
+                "grapevine.jobs.last-copy-timeout",
+                "GRAPEVINE_JOBS_LAST_COPY_TIMEOUT=-1s",
+                "GRAPEVINE_CLUSTER=orders");
     }
 
     @Test

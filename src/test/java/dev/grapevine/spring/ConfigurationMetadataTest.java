@@ -41,7 +41,7 @@ class ConfigurationMetadataTest {
                         "grapevine.maps.ready-timeout",
                         "grapevine.maps.hand-over-timeout",
                         "grapevine.max-peers",
-"grapevine.jobs.last-copy-timeout",
+                        "grapevine.jobs.last-copy-timeout",
                         "grapevine.state.budget",
                         "grapevine.backup.path",
                         "grapevine.storage.path",

@@ -167,7 +167,9 @@ final class JobWorkload extends Workload {
                 "a healed queue drains promptly",
                 now() - began <= 15_000,
                 () -> "it took " + (now() - began) + " ms from " + began + " for " + late + " jobs",
-                unless("the jobs of lost workers back off", () -> isIdle() && late <= WorkQueue.DEFAULT_CONCURRENCY * timeline.lostMembersSince(0)),
+                unless(
+                        "the jobs of lost workers back off",
+                        () -> isIdle() && late <= WorkQueue.DEFAULT_CONCURRENCY * timeline.lostMembersSince(0)),
                 unless(
                         "stale members wait",
                         () -> isIdle()
@@ -208,7 +210,9 @@ final class JobWorkload extends Workload {
 
     /** The keyed jobs count as one, because the first holds back the others. */
     private long lateJobs() {
-        long keyed = tickets.stream().filter(ticket -> ticket.kind == Kind.KEYED && !done.get(ticket.number)).count();
+        long keyed = tickets.stream()
+                .filter(ticket -> ticket.kind == Kind.KEYED && !done.get(ticket.number))
+                .count();
         return Math.max(1, unfinished() - Math.max(0, keyed - 1));
     }
 
@@ -219,7 +223,9 @@ final class JobWorkload extends Workload {
     private long unfinished() {
         return timeline.servingSince(now()).stream()
                 .map(instance -> queue(instance, Kind.PLAIN).stats())
-                .mapToLong(stats -> stats.waiting() + stats.delayed() + stats.retrying()).max().orElse(0);
+                .mapToLong(stats -> stats.waiting() + stats.delayed() + stats.retrying())
+                .max()
+                .orElse(0);
     }
 
     private static WorkQueue<String> queue(Instance instance, Kind kind) {

@@ -99,7 +99,8 @@ final class Timeline {
         return instances.stream()
                 .filter(lost -> !lost.isRunning()
                         && lost.exitedAt >= from
-                        && (lost.wasKilled || during(lost.leftAt, lost.exitedAt).anyMatch(Outage::separates))).count();
+                        && (lost.wasKilled || during(lost.leftAt, lost.exitedAt).anyMatch(Outage::separates)))
+                .count();
     }
 
     boolean hadFullDisk(int host) {

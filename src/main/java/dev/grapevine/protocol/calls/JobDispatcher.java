@@ -1,7 +1,5 @@
 package dev.grapevine.protocol.calls;
 
-import java.util.Objects;
-import java.util.Comparator;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.frame.CallMessage;
@@ -13,10 +11,12 @@ import dev.grapevine.protocol.step.CallEvent.Cause;
 import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.JobPolicy;
 import dev.grapevine.protocol.step.RejectReason;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;

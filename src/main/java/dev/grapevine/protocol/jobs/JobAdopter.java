@@ -1,20 +1,20 @@
 package dev.grapevine.protocol.jobs;
 
-import java.util.Iterator;
-import java.util.ArrayDeque;
-import java.util.Queue;
-import java.util.HashSet;
-import java.util.Set;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallEvent.Cause;
 import dev.grapevine.protocol.step.JobPolicy;
+import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -182,12 +182,15 @@ final class JobAdopter {
         QueueIndex queue = lane.key.queue();
         Map<CallName, Integer> workers = formerPeers.get(owner.origin);
         int concurrency = workers == null ? UNKNOWN_CONCURRENCY : workers.getOrDefault(queue.name, 0);
-        Set<Long> suspects = hasLeft ? Set.of() : owner.suspects.computeIfAbsent(queue.name, name -> suspects(owner, queue, concurrency));
+        Set<Long> suspects = hasLeft
+                ? Set.of()
+                : owner.suspects.computeIfAbsent(queue.name, name -> suspects(owner, queue, concurrency));
         Cause loss = hasLeft ? Cause.ABANDONED : Cause.RESPONDER_LOST;
         for (; budget > 0 && !lane.due.isEmpty(); budget--) {
             JobEntry entry = lane.due.first();
             if (entry.state.isRunning()) {
-                failures.record(entry, entry.state.attempts() + 1, lane.interrupted++ < concurrency ? loss : Cause.DISPLACED);
+                failures.record(
+                        entry, entry.state.attempts() + 1, lane.interrupted++ < concurrency ? loss : Cause.DISPLACED);
             } else if (suspects.contains(entry.state.serial())) {
                 failures.record(entry, entry.state.attempts(), loss);
             } else {
@@ -208,10 +211,13 @@ final class JobAdopter {
         for (JobLane lane : queue.lanes) {
             if (lane.owner == owner && lane.key.group() == JobLane.RUNNING) {
                 // Earlier suspects are marked while they wait for capacity, and must not shield the job that has it.
-                free -= lane.due.stream().filter(entry -> entry.concurrency() == JobPolicy.UNLIMITED).count();
+                free -= lane.due.stream()
+                        .filter(entry -> entry.concurrency() == JobPolicy.UNLIMITED)
+                        .count();
             } else if (lane.owner == owner && !lane.hasSuspects()) {
                 turns.add(lane.due.stream()
-                        .filter(entry -> entry.state.time() <= lostAt && !entry.isPlaceholder && !queue.isBlocked(entry))
+                        .filter(entry ->
+                                entry.state.time() <= lostAt && !entry.isPlaceholder && !queue.isBlocked(entry))
                         .iterator());
             }
         }

@@ -1,11 +1,11 @@
 package dev.grapevine.protocol.jobs;
 
-import dev.grapevine.protocol.frame.CallName;
-import java.util.Set;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.Time;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A member, present or not, that owns jobs or has released them. */

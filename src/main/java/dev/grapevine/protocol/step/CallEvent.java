@@ -1,12 +1,12 @@
 package dev.grapevine.protocol.step;
 
-import dev.grapevine.membership.Origin;
-import java.util.Map;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallName;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** An event for a local caller or handler; see {@link CallCommand}. */

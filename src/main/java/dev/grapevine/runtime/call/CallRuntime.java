@@ -240,7 +240,7 @@ public final class CallRuntime {
             case LAST_COPY ->
                 "because they may have crashed a member, and their worker holds the last copy of the cluster's data."
                         + " They start when another member is ready, or at the latest after lastCopyTimeout"
- + " (grapevine.jobs.last-copy-timeout); 0 turns this wait off";
+                        + " (grapevine.jobs.last-copy-timeout); 0 turns this wait off";
         };
     }
 

@@ -1,6 +1,5 @@
 package dev.grapevine.runtime.node;
 
-import java.time.Duration;
 import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.discovery.SeedRegistry;
 import dev.grapevine.membership.Address;
@@ -11,6 +10,7 @@ import dev.grapevine.runtime.Environment;
 import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.SyncPolicy;
 import dev.grapevine.transport.Transport;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;

@@ -253,8 +253,8 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     @Override
     public Mono<Void> putAll(Flux<? extends Map.Entry<? extends K, ? extends V>> entries) {
         // The source may block, so it is subscribed to after its turn.
-        return visible(Mono.defer(
-                () -> afterSync(null, 0, false, Mono::empty).then(store.ingress().writeAll(puts(entries, sequencer.writeCheck(name()))))));
+        return visible(Mono.defer(() -> afterSync(null, 0, false, Mono::empty)
+                .then(store.ingress().writeAll(puts(entries, sequencer.writeCheck(name()))))));
     }
 
     @Override
@@ -262,7 +262,8 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         return bulk(entries.keySet(), false, puts(Flux.fromIterable(entries.entrySet()), key -> {}));
     }
 
-    private Flux<PendingWrite> puts(Flux<? extends Map.Entry<? extends K, ? extends V>> entries, Consumer<Bytes> check) {
+    private Flux<PendingWrite> puts(
+            Flux<? extends Map.Entry<? extends K, ? extends V>> entries, Consumer<Bytes> check) {
         return entries.map(entry -> {
             Input.Write write = prepare(entry.getKey(), entry.getValue());
             check.accept(write.key());

@@ -1,6 +1,5 @@
 package dev.grapevine.runtime.store;
 
-import java.util.function.BooleanSupplier;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.runtime.support.InFlightCalls;
 import java.util.ArrayDeque;
@@ -11,6 +10,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;

@@ -1,12 +1,11 @@
 package dev.grapevine.protocol.calls;
 
-import dev.grapevine.GrapevineBuilder;
-
 import static dev.grapevine.protocol.calls.CallFixtures.MAX_PAYLOAD;
 import static dev.grapevine.protocol.calls.CallFixtures.SECOND;
 import static dev.grapevine.protocol.calls.CallFixtures.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.Member;

@@ -1,6 +1,5 @@
 package dev.grapevine.runtime.node;
 
-import java.time.Duration;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
@@ -18,6 +17,7 @@ import dev.grapevine.transport.Endpoint;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.Transport;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
