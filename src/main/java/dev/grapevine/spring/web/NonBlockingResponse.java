@@ -25,7 +25,7 @@ import reactor.util.context.Context;
  * pool, where each client that does not read would otherwise hold a thread. MVC requests one event at a time, and that
  * request is held back until the container has taken the last event, so at most one is buffered here.
  *
- * <p>A response in which no browser stream opens is written as usual.
+ * <p>Until a browser stream opens in a response, its demand and its output pass through unchanged.
  */
 final class NonBlockingResponse extends HttpServletResponseWrapper
         implements WriteListener, StalledResponseCloser.Response {
@@ -64,8 +64,7 @@ final class NonBlockingResponse extends HttpServletResponseWrapper
                     events.materialize().subscribe(pacer);
                 })
                 .<T>dematerialize()
-                .takeUntilOther(failed.asMono())
-                .takeUntilOther(deadline.asMono().flatMap(time -> time))
+                .takeUntilOther(deadline.asMono().flatMap(time -> time.then().or(failed.asMono())))
                 .contextWrite(Context.of(
                         StalledResponseCloser.Response.class, this, ConnectionIds.class, ConnectionIds.ofConnection()));
     }
@@ -192,8 +191,8 @@ final class NonBlockingResponse extends HttpServletResponseWrapper
 
     private void whenWritten(Runnable next) {
         synchronized (this) {
-            if (isWaiting) {
-                heldRequest = next;
+            if (isWaiting && hasBrowserStream) {
+ heldRequest = next;
                 return;
             }
         }
