@@ -1,11 +1,11 @@
 package dev.grapevine.spring.cache;
 
-import jakarta.servlet.Filter;
+import jakarta.servlet.AsyncEvent;
+import jakarta.servlet.AsyncListener;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.ServletOutputStream;
-import jakarta.servlet.ServletRequest;
-import jakarta.servlet.ServletResponse;
+import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.servlet.http.HttpServletResponseWrapper;
 import java.io.IOException;
@@ -14,12 +14,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
-import reactor.core.publisher.Mono;
+import org.springframework.web.filter.OncePerRequestFilter;
 
 /** Holds a servlet response for the {@link EvictionWaiter}, before it is committed and at its end. */
 @NullMarked
 @Order(Ordered.HIGHEST_PRECEDENCE + 1)
-final class ServletEvictionFilter implements Filter {
+final class ServletEvictionFilter extends OncePerRequestFilter {
+
+ private static final String ATTRIBUTE = EvictionWaiter.Request.class.getName();
 
     private final Supplier<NamedCaches> caches;
 
@@ -28,33 +30,53 @@ final class ServletEvictionFilter implements Filter {
     }
 
     @Override
-    public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)
+    protected boolean shouldNotFilterAsyncDispatch() {
+        return false;
+    }
+
+    @Override
+    protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws IOException, ServletException {
-        HeldResponse held =
-                new HeldResponse((HttpServletResponse) response, caches.get().waiter());
-        chain.doFilter(request, held);
-        held.await();
+        EvictionWaiter.Request evictions = request.getAttribute(ATTRIBUTE) instanceof EvictionWaiter.Request resumed
+                ? resumed : caches.get().waiter().beginRequest(request.getMethod());
+        request.setAttribute(ATTRIBUTE, evictions);
+        Runnable unbind = evictions.bindToThread();
+        try {
+            chain.doFilter(request, new HeldResponse(response, evictions));
+        } finally {
+            unbind.run();
+            if (!request.isAsyncStarted()) {
+                evictions.await();
+            } else if (!isAsyncStarted(request)) {
+                request.getAsyncContext().addListener(new CompletionListener(evictions));
+            }
+        }
+    }
+
+    /** Unlike Spring MVC, a servlet may complete its asynchronous request without another dispatch. */
+    private record CompletionListener(EvictionWaiter.Request evictions) implements AsyncListener {
+
+        @Override public void onComplete(AsyncEvent event) { evictions.await(); }
+
+        @Override public void onTimeout(AsyncEvent event) {}
+
+        @Override public void onError(AsyncEvent event) {}
+
+        @Override public void onStartAsync(AsyncEvent event) {}
     }
 
     private static final class HeldResponse extends HttpServletResponseWrapper {
 
-        private final EvictionWaiter waiter;
-        private final Supplier<Mono<Void>> confirmation;
+        private final EvictionWaiter.Request evictions;
 
-        HeldResponse(HttpServletResponse response, EvictionWaiter waiter) {
+        HeldResponse(HttpServletResponse response, EvictionWaiter.Request evictions) {
             super(response);
-            this.waiter = waiter;
-            this.confirmation = waiter.beginRequest();
-        }
-
-        void await() {
-            waiter.block(confirmation.get());
+            this.evictions = evictions;
         }
 
         /** A stream does not wait again for each of its events. */
         private void awaitBeforeCommit() {
-            if (!isCommitted()) {
-                await();
+            if (!isCommitted()) { evictions.await();
             }
         }
 

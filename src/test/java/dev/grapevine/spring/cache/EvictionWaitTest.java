@@ -8,7 +8,9 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.codec.Codecs;
 import io.r2dbc.spi.ConnectionFactories;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -22,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.CachePut;
@@ -31,11 +34,17 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.http.HttpMethod;
+import org.springframework.http.ResponseEntity;
 import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockHttpServletResponse;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.reactive.function.client.WebClient;
 import org.springframework.web.reactive.function.server.RouterFunction;
 import org.springframework.web.reactive.function.server.RouterFunctions;
@@ -91,10 +100,37 @@ class EvictionWaitTest {
         }
     }
 
-    @Configuration(proxyBeanMethods = false)
+    @RestController
+record Requests(CacheManager caches, Sweeper sweeper) {
+
+@RequestMapping("/async")
+CompletableFuture<ResponseEntity<Void>> async() {
+return CompletableFuture.runAsync(caches::resetCaches, CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS)).thenApply(none -> ResponseEntity.noContent().build());
+}
+
+@RequestMapping("/failing")
+void failing() { caches.resetCaches(); throw new ArithmeticException("expected"); }
+
+@RequestMapping("/during-sweep")
+CompletableFuture<Void> duringSweep() { CompletableFuture<Void> swept = new CompletableFuture<>(); sweeper.due.add(swept); return swept; }
+}
+
+static class Sweeper {
+
+final Queue<CompletableFuture<Void>> due = new ConcurrentLinkedQueue<>();
+private final CacheManager caches;
+
+Sweeper(CacheManager caches) { this.caches = caches; }
+
+@Scheduled(fixedDelay = 20)
+void sweep() { if (!due.isEmpty()) { caches.resetCaches(); due.remove().complete(null); } }
+}
+
+@Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
     @EnableCaching
-    @Import(Prices.class)
+    @EnableScheduling
+@Import({Prices.class, Requests.class, Sweeper.class})
     static class Application {
         @Bean
         CacheManager cacheManager() {
@@ -126,8 +162,7 @@ class EvictionWaitTest {
     private final Semaphore arrived = new Semaphore(0);
     private final Semaphore allowed = new Semaphore(0);
     private volatile boolean isHeld;
-    private final ConfigurableApplicationContext here = CachingApplications.start(Application.class)
-            .web(WebApplicationType.REACTIVE)
+    final ConfigurableApplicationContext here = application()
             .properties("server.port=0", "server.address=127.0.0.1", "grapevine.eviction-wait=20s")
             .run();
     private final Prices prices = here.getBean(Prices.class);
@@ -143,7 +178,9 @@ class EvictionWaitTest {
         peer.start().then(caches.ready()).block(SOON);
     }
 
-    @AfterAll
+    SpringApplicationBuilder application() { return CachingApplications.start(Application.class).web(WebApplicationType.REACTIVE); }
+
+@AfterAll
     void close() {
         peer.close();
         here.close();
@@ -183,18 +220,16 @@ class EvictionWaitTest {
                                 new MockHttpServletRequest(),
                                 new MockHttpServletResponse(),
                                 (request, response) -> cache(here).evict("tea"));
-            default ->
-                WebClient.create("http://127.0.0.1:" + here.getEnvironment().getProperty("local.server.port"))
-                        .post()
-                        .uri(kind)
-                        .retrieve()
-                        .toEntity(String.class)
-                        .block();
-        }
-    }
+            default -> assertThat(request(HttpMethod.POST, kind).block()).isIn(200, 204);
+} }
+
+/** Emits the status once the response has ended. */
+Mono<Integer> request(HttpMethod method, String path) {
+return WebClient.create("http://127.0.0.1:" + here.getEnvironment().getProperty("local.server.port")).method(method).uri(path).exchangeToMono(response -> response.toEntity(String.class)).map(response -> response.getStatusCode().value());
+}
 
     /** Returns whether the call ends while the other instance is still applying its eviction. */
-    private boolean endsEarly(Mono<?> call, long patienceMillis) throws Exception {
+    boolean endsEarly(Mono<?> call, long patienceMillis) throws Exception {
         isHeld = true;
         Future<?> done = call.toFuture();
         try {
@@ -227,8 +262,7 @@ class EvictionWaitTest {
                 "reactive transaction",
                 "servlet",
                 "/void",
-                "/direct",
-                "/stream"
+                "/direct", "/async", "/during-sweep", "/stream"
             })
     void aChangeEndsOnlyWhenTheOtherInstanceHasAppliedIt(String kind) throws Exception {
         Mono<Object> call = Mono.fromCallable(() -> {
@@ -240,8 +274,19 @@ class EvictionWaitTest {
                 .isFalse();
     }
 
-    @Test
-    void aVoidMethodDoesNotBlockANonBlockingThread() throws Exception {
+    @ParameterizedTest
+@ValueSource(strings = {"/async", "/failing"})
+void aGetWaitsForItsOwnEvictionOnAnyThread(String path) throws Exception {
+assertThat(endsEarly(request(HttpMethod.GET, path), 300)).isFalse();
+}
+
+@Test
+void aGetDoesNotWaitForAScheduledMethod() throws Exception {
+assertThat(endsEarly(request(HttpMethod.GET, "/during-sweep"), SOON.toMillis() / 4)).isTrue();
+}
+
+@Test
+void aVoidMethodDoesNotBlockANonBlockingThread() throws Exception {
         Mono<Void> call = Mono.<Void>fromRunnable(() -> prices.evict("tea")).subscribeOn(Schedulers.parallel());
 
         assertThat(endsEarly(call, SOON.toMillis() / 2)).isTrue();
