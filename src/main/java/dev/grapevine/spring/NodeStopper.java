@@ -2,11 +2,15 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.runtime.support.StopHook;
+import dev.grapevine.spring.restart.RestartableGrapevine;
 import dev.grapevine.spring.support.PendingSends;
+import java.lang.reflect.Method;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.Lifecycle;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
@@ -18,8 +22,8 @@ record NodeStopper(Grapevine grapevine, ConfigurableApplicationContext context, 
 
     /** Blocks for the tasks, and returns the node's stop, which waits for their messages. */
     Mono<Void> stop() {
-        if (context.isClosed() && context.getBeanFactory() instanceof DefaultListableBeanFactory beans) {
-            destroyExecutors(beans);
+        if (context.isClosed() && context.getBeanFactory() instanceof DefaultListableBeanFactory beans && mayBeUsed(beans)) {
+ destroyExecutors(beans);
         }
         Mono<Void> flushed = Mono.when(pending.stream().map(PendingSends::flush).toList());
         long earlier = lostEvents();
@@ -27,7 +31,18 @@ record NodeStopper(Grapevine grapevine, ConfigurableApplicationContext context, 
         return grapevine.stop().contextWrite(subscriber -> subscriber.put(StopHook.class, hook));
     }
 
-    private long lostEvents() {
+    /** A bean that has the node may open its first topic or map in its last task. */
+private boolean mayBeUsed(DefaultListableBeanFactory beans) {
+return !(grapevine instanceof RestartableGrapevine node) || node.isUsed()
+ || !Stream.of(beans.getDependentBeans("grapevine")).allMatch(name -> isAutoConfigured(name, beans));
+}
+
+private static boolean isAutoConfigured(String name, DefaultListableBeanFactory beans) {
+Method factory = beans.containsBeanDefinition(name) && beans.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition ? definition.getResolvedFactoryMethod() : null;
+return factory != null && factory.getDeclaringClass().getPackageName().startsWith(NodeStopper.class.getPackageName());
+}
+
+private long lostEvents() {
         return pending.stream()
                 .mapToLong(sends -> sends.lostEvents().getAsLong())
                 .sum();

@@ -40,6 +40,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import reactor.core.publisher.Flux;
@@ -55,7 +56,7 @@ public final class RestartableGrapevine implements Grapevine {
     private volatile Grapevine node;
     private final NodeScoped<Grapevine> streams;
     private final JobTransactions transactions;
-    private final UnaryOperator<Leases> leaseDefaults;
+ private volatile boolean isUsed;
 
     public RestartableGrapevine(
             Supplier<Grapevine> nodes, GrapevineTracing tracing, UnaryOperator<Leases> leaseDefaults) {
@@ -73,8 +74,13 @@ public final class RestartableGrapevine implements Grapevine {
         }
     }
 
-    @Override
-    public Mono<Grapevine> start() {
+    /** Returns whether anything has been opened that still works after the drain, which a service does not. */
+public boolean isUsed() { return isUsed; }
+
+private <T> NodeScoped<T> open(Function<Grapevine, T> handle) { isUsed = true; return new NodeScoped<>(() -> node, handle); }
+
+@Override
+public Mono<Grapevine> start() {
         return node.start().thenReturn(this);
     }
 
@@ -238,23 +244,23 @@ public final class RestartableGrapevine implements Grapevine {
 
     @Override
     public <T> Topic<T> topic(String name, Codec<T> codec) {
-        return new RestartableTopic<>(new NodeScoped<>(() -> node, now -> now.topic(name, codec)));
+        return new RestartableTopic<>(open(now -> now.topic(name, codec)));
     }
 
     @Override
     public <T> Topic<T> causalTopic(String name, Codec<T> codec) {
-        return new RestartableTopic<>(new NodeScoped<>(() -> node, now -> now.causalTopic(name, codec)));
+        return new RestartableTopic<>(open(now -> now.causalTopic(name, codec)));
     }
 
     @Override
     @Deprecated
     public <T> Topic<T> topic(String name, Codec<T> codec, Order order) {
-        return new RestartableTopic<>(new NodeScoped<>(() -> node, now -> now.topic(name, codec, order)));
+        return new RestartableTopic<>(open(now -> now.topic(name, codec, order)));
     }
 
     @Override
     public <T> TopicPattern<T> matching(String pattern, Codec<T> codec) {
-        return new RestartablePattern<>(new NodeScoped<>(() -> node, now -> now.matching(pattern, codec)));
+        return new RestartablePattern<>(open(now -> now.matching(pattern, codec)));
     }
 
     @Override
@@ -265,18 +271,18 @@ public final class RestartableGrapevine implements Grapevine {
 
     @Override
     public <T> WorkQueue<T> queue(String name, Codec<T> codec) {
-        return new RestartableQueue<>(new NodeScoped<>(() -> node, now -> now.queue(name, codec))::get, transactions);
+        return new RestartableQueue<>(open(now -> now.queue(name, codec))::get, transactions);
     }
 
     @Override
     public <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options) {
         return new RestartableQueue<>(
-                new NodeScoped<>(() -> node, now -> now.queue(name, codec, options))::get, transactions);
+                open(now -> now.queue(name, codec, options))::get, transactions);
     }
 
     @Override
     public Leases leases(Replicas rule) {
-        return new RestartableLeases(new NodeScoped<>(() -> node, now -> leaseDefaults.apply(now.leases(rule))));
+        return new RestartableLeases(open(now -> now.leases(rule)));
     }
 
     @Override
@@ -301,47 +307,47 @@ public final class RestartableGrapevine implements Grapevine {
 
     @Override
     public <V> ReplicatedMap<String, V> map(String name, Codec<V> values) {
-        return new RestartableMap<>(new NodeScoped<>(() -> node, now -> now.map(name, values)));
+        return new RestartableMap<>(open(now -> now.map(name, values)));
     }
 
     @Override
     public <K, V> ReplicatedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
-        return new RestartableMap<>(new NodeScoped<>(() -> node, now -> now.map(name, keys, values)));
+        return new RestartableMap<>(open(now -> now.map(name, keys, values)));
     }
 
     @Override
     public <K, V> ReplicatedMap<K, V> map(String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
-        return new RestartableMap<>(new NodeScoped<>(() -> node, now -> now.map(name, keys, values, options)));
+        return new RestartableMap<>(open(now -> now.map(name, keys, values, options)));
     }
 
     @Override
     public <E> ReplicatedSet<E> set(String name, Codec<E> elements) {
-        return new RestartableType.OfSet<>(new NodeScoped<>(() -> node, now -> now.set(name, elements)));
+        return new RestartableType.OfSet<>(open(now -> now.set(name, elements)));
     }
 
     @Override
     public ReplicatedFlag flag(String name) {
-        return new RestartableType.OfFlag(new NodeScoped<>(() -> node, now -> now.flag(name)));
+        return new RestartableType.OfFlag(open(now -> now.flag(name)));
     }
 
     @Override
     public ReplicatedCounter counter(String name) {
-        return new RestartableType.OfCounter(new NodeScoped<>(() -> node, now -> now.counter(name)));
+        return new RestartableType.OfCounter(open(now -> now.counter(name)));
     }
 
     @Override
     public <K> KeyedCounters<K> counters(String name, Codec<K> keys, Duration timeToLive) {
         return new RestartableType.OfKeyedCounters<>(
-                new NodeScoped<>(() -> node, now -> now.counters(name, keys, timeToLive)));
+                open(now -> now.counters(name, keys, timeToLive)));
     }
 
     @Override
     public <V> ReplicatedRegister<V> register(String name, Codec<V> values) {
-        return new RestartableType.OfRegister<>(new NodeScoped<>(() -> node, now -> now.register(name, values)));
+        return new RestartableType.OfRegister<>(open(now -> now.register(name, values)));
     }
 
     @Override
     public <K, V> Presence<K, V> presence(String name, Codec<K> keys, Codec<V> values) {
-        return new RestartableType.OfPresence<>(new NodeScoped<>(() -> node, now -> now.presence(name, keys, values)));
+        return new RestartableType.OfPresence<>(open(now -> now.presence(name, keys, values)));
     }
 }
