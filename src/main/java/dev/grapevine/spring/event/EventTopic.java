@@ -21,7 +21,6 @@ import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscription;
 import org.springframework.context.ApplicationListener;
@@ -72,15 +71,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     }
 
     /** A listener invocation in progress. */
-    private record Call(Thread thread, Acknowledgeable<?> item) {
-
-        /** Whether it is closing the context, on this thread or through the shutdown hook of {@code System.exit}. */
-        boolean awaitsShutdown() {
-            return thread == Thread.currentThread()
-                    || Stream.of(thread.getStackTrace())
-                            .anyMatch(frame -> frame.getClassName().equals("java.lang.Shutdown"));
-        }
-    }
+    private record Call(Thread thread, Acknowledgeable<?> item) {}
 
     private final Grapevine grapevine;
     private final String name;
@@ -230,7 +221,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     @Override
     public void stop() {
         Call call = current.get();
-        if (call != null && call.awaitsShutdown()) {
+        if (call != null && call.thread.equals(Thread.currentThread())) { // the listener is closing the context
             state = State.STOPPED;
             call.item.acknowledge(); // or the drain would wait for it
         } else {
