@@ -9,17 +9,16 @@ import reactor.core.scheduler.Scheduler;
 
 /**
  * Calls a blocking {@link DiscoveryClient} on a single daemon thread. Cancelling a lookup interrupts it or removes it
- * from the queue, so a registry that hangs costs one thread and no memory. The thread ends when idle, so there is
- * nothing to dispose.
+ * from the queue, so a registry that hangs costs one thread and no memory.
  */
 final class BlockingDiscoveryAdapter {
 
     private final DiscoveryClient client;
     private final Scheduler scheduler;
 
-    BlockingDiscoveryAdapter(DiscoveryClient client) {
+    BlockingDiscoveryAdapter(DaemonPools pools, DiscoveryClient client) {
         this.client = client;
-        this.scheduler = DaemonPools.scheduler("grapevine-discovery-", 1);
+        this.scheduler = pools.scheduler("grapevine-discovery-", 1);
     }
 
     Flux<ServiceInstance> getInstances(String service) {

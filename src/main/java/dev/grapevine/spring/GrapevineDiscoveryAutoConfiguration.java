@@ -2,6 +2,7 @@ package dev.grapevine.spring;
 
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.membership.Address;
+import dev.grapevine.spring.support.DaemonPools;
 import dev.grapevine.spring.support.OnEnabled;
 import java.util.Map;
 import java.util.Objects;
@@ -15,6 +16,7 @@ import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import reactor.core.publisher.Flux;
@@ -24,6 +26,7 @@ import reactor.core.publisher.Mono;
 @AutoConfiguration(before = GrapevineAutoConfiguration.class)
 @Conditional(OnEnabled.class)
 @ConditionalOnClass(name = "org.springframework.cloud.client.discovery.ReactiveDiscoveryClient")
+@Import(DaemonPools.class)
 public class GrapevineDiscoveryAutoConfiguration {
 
     /** The instance metadata key for the node's port, if it differs from the default. */
@@ -40,6 +43,7 @@ public class GrapevineDiscoveryAutoConfiguration {
      * @param reactiveClient the application's reactive discovery
      * @param blockingClient the application's blocking discovery
      * @param environment may disable discovery
+     * @param pools provides the blocking client's thread
      * @return the registry, or null if the application has no discovery
      */
     @Bean
@@ -47,7 +51,7 @@ public class GrapevineDiscoveryAutoConfiguration {
     ServiceSeeds.@Nullable Registry grapevineServiceRegistry(
             ObjectProvider<ReactiveDiscoveryClient> reactiveClient,
             ObjectProvider<DiscoveryClient> blockingClient,
-            Environment environment) {
+            Environment environment, DaemonPools pools) {
         ReactiveDiscoveryClient reactive = reactiveClient.getIfAvailable();
         // Spring Cloud keeps its blocking composite even when discovery is disabled.
         DiscoveryClient blocking = environment.getProperty("spring.cloud.discovery.enabled", Boolean.class, true)
@@ -56,7 +60,7 @@ public class GrapevineDiscoveryAutoConfiguration {
         if (blocking == null) {
             return reactive == null ? null : registry(reactive::getInstances);
         }
-        BlockingDiscoveryAdapter adapter = new BlockingDiscoveryAdapter(blocking);
+        BlockingDiscoveryAdapter adapter = new BlockingDiscoveryAdapter(pools, blocking);
         return reactive == null
                 ? registry(adapter::getInstances)
                 : registry(service -> reactive.getInstances(service).switchIfEmpty(adapter.getInstances(service)));

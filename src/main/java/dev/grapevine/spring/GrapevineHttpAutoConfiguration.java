@@ -21,6 +21,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
@@ -33,6 +34,7 @@ import org.springframework.util.function.SingletonSupplier;
 @ConditionalOnBean(Grapevine.class)
 @ConditionalOnWebApplication
 @EnableConfigurationProperties(GrapevineHttpProperties.class)
+@Import(DaemonPools.class)
 class GrapevineHttpAutoConfiguration {
 
     private static final String ACTUATOR =
@@ -41,12 +43,12 @@ class GrapevineHttpAutoConfiguration {
     @Bean
     @Lazy(false)
     RequestGate grapevineRequestGate(
-            Grapevine grapevine, GrapevineHttpProperties properties, ApplicationContext context) {
+            Grapevine grapevine, GrapevineHttpProperties properties, ApplicationContext context, DaemonPools pools) {
         return new RequestGate(
                 grapevine,
                 properties,
                 ClassUtils.isPresent(ACTUATOR, context.getClassLoader()) ? Actuator.paths(context) : List.of(),
-                DaemonPools.scheduler("grapevine-http-", Runtime.getRuntime().availableProcessors()));
+                pools.scheduler("grapevine-http-", Runtime.getRuntime().availableProcessors()));
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -4,6 +4,7 @@ import static dev.grapevine.spring.RealNodeTest.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.spring.support.DaemonPools;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -113,7 +114,7 @@ class BlockingDiscoverySpringCloudTest {
     @Test
     void lookupsBehindOneThatIgnoresInterruptsGetNoThreadAndAreDroppedOnCancel() throws InterruptedException {
         List<String> requested = new CopyOnWriteArrayList<>();
-        BlockingDiscoveryAdapter adapter = new BlockingDiscoveryAdapter(client(service -> {
+        BlockingDiscoveryAdapter adapter = new BlockingDiscoveryAdapter(new DaemonPools(), client(service -> {
             requested.add(service);
             return response.join();
         }));
@@ -135,7 +136,7 @@ class BlockingDiscoverySpringCloudTest {
     @Test
     void aCancelledLookupIsInterruptedAndItsFailureIsNotLogged(CapturedOutput output) throws InterruptedException {
         CountDownLatch interrupted = new CountDownLatch(1);
-        BlockingDiscoveryAdapter adapter = new BlockingDiscoveryAdapter(client(service -> {
+        BlockingDiscoveryAdapter adapter = new BlockingDiscoveryAdapter(new DaemonPools(), client(service -> {
             try {
                 new CountDownLatch(1).await();
             } catch (InterruptedException e) {

@@ -50,7 +50,7 @@ import reactor.core.scheduler.Scheduler;
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
 @Conditional(OnEnabled.class)
 @ConditionalOnBean(Grapevine.class)
-@Import(TransactionTracker.class)
+@Import({TransactionTracker.class, DaemonPools.class})
 public class GrapevineCacheAutoConfiguration {
 
     /** An eviction that waits for a hanging load occupies one thread. */
@@ -64,13 +64,11 @@ public class GrapevineCacheAutoConfiguration {
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     @ConditionalOnMissingBean
     SharedCaches grapevineSharedCaches(
-            Grapevine grapevine,
-            @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
-        return new SharedCaches(grapevine, application.getIfAvailable(GrapevineCacheAutoConfiguration::threads));
+            Grapevine grapevine, DaemonPools pools, @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
+        return new SharedCaches(grapevine, application.getIfAvailable(() -> threads(pools)));
     }
 
-    private static Scheduler threads() {
-        return DaemonPools.scheduler("grapevine-caches-", THREADS);
+    private static Scheduler threads(DaemonPools pools) { return pools.scheduler("grapevine-caches-", THREADS);
     }
 
     /** Subscribes to remote evictions before the application starts work. */
@@ -116,9 +114,8 @@ public class GrapevineCacheAutoConfiguration {
                 GrapevineEvictionProperties eviction,
                 ListableBeanFactory beans,
                 ObjectProvider<SharedCaches> caches,
-                TransactionTracker transactions,
-                @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
-            Scheduler timer = application.getIfAvailable(GrapevineCacheAutoConfiguration::threads);
+                TransactionTracker transactions, DaemonPools pools,  @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
+            Scheduler timer = application.getIfAvailable(() -> threads(pools));
             // A simulated node makes no progress while a caller waits for it.
             Duration wait = beans.containsBean("grapevineSimulatedNode") ? Duration.ZERO : eviction.evictionWait();
             return new NamedCaches(caches::getObject, transactions, timer, new EvictionWaiter(wait))

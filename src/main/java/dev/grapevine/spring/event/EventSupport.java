@@ -15,38 +15,26 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
-import reactor.core.scheduler.Schedulers;
 
 /** Configures the infrastructure that all {@link EventTopic}s share: listener threads, meters and shutdown. */
 @Configuration(proxyBeanMethods = false)
+@Import(DaemonPools.class)
 class EventSupport {
 
     static final String SCHEDULER = "grapevineEventScheduler";
 
     private static final int MAX_THREADS = 16;
-    private static final long IDLE_SECONDS = 10;
+    
 
     /** Not a default candidate, so it is never injected where an application asks for any {@code Scheduler}. */
     @Bean(name = SCHEDULER, defaultCandidate = false)
     Scheduler grapevineEventScheduler(
-            @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
-        return application.getIfAvailable(EventSupport::threads);
-    }
-
-    /** Idle threads terminate, so the scheduler needs no disposal. */
-    private static Scheduler threads() {
-        ThreadPoolExecutor threads = new ThreadPoolExecutor(
-                0,
-                MAX_THREADS,
-                IDLE_SECONDS,
-                TimeUnit.SECONDS,
-                new SynchronousQueue<>(),
-                DaemonPools.threadFactory("grapevine-events-"),
-                EventSupport::awaitThread);
-        return Schedulers.fromExecutorService(threads);
-    }
+            @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application, DaemonPools pools) {
+return application.getIfAvailable(() -> pools.scheduler("grapevine-events-", new ThreadPoolExecutor(0, MAX_THREADS, 0, TimeUnit.SECONDS, new SynchronousQueue<>(), EventSupport::awaitThread)));
+}
 
     /** In a burst, threads whose listeners have returned may not be back in the pool yet. */
     private static void awaitThread(Runnable task, ThreadPoolExecutor pool) {
