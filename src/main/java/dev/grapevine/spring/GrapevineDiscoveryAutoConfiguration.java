@@ -51,7 +51,8 @@ public class GrapevineDiscoveryAutoConfiguration {
     ServiceSeeds.@Nullable Registry grapevineServiceRegistry(
             ObjectProvider<ReactiveDiscoveryClient> reactiveClient,
             ObjectProvider<DiscoveryClient> blockingClient,
-            Environment environment, DaemonPools pools) {
+            Environment environment,
+            DaemonPools pools) {
         ReactiveDiscoveryClient reactive = reactiveClient.getIfAvailable();
         // Spring Cloud keeps its blocking composite even when discovery is disabled.
         DiscoveryClient blocking = environment.getProperty("spring.cloud.discovery.enabled", Boolean.class, true)

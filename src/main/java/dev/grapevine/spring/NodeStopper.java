@@ -22,8 +22,10 @@ record NodeStopper(Grapevine grapevine, ConfigurableApplicationContext context, 
 
     /** Blocks for the tasks, and returns the node's stop, which waits for their messages. */
     Mono<Void> stop() {
-        if (context.isClosed() && context.getBeanFactory() instanceof DefaultListableBeanFactory beans && mayBeUsed(beans)) {
- destroyExecutors(beans);
+        if (context.isClosed()
+                && context.getBeanFactory() instanceof DefaultListableBeanFactory beans
+                && mayBeUsed(beans)) {
+            destroyExecutors(beans);
         }
         Mono<Void> flushed = Mono.when(pending.stream().map(PendingSends::flush).toList());
         long earlier = lostEvents();
@@ -32,17 +34,22 @@ record NodeStopper(Grapevine grapevine, ConfigurableApplicationContext context, 
     }
 
     /** A bean that has the node may open its first topic or map in its last task. */
-private boolean mayBeUsed(DefaultListableBeanFactory beans) {
-return !(grapevine instanceof RestartableGrapevine node) || node.isUsed()
- || !Stream.of(beans.getDependentBeans("grapevine")).allMatch(name -> isAutoConfigured(name, beans));
-}
+    private boolean mayBeUsed(DefaultListableBeanFactory beans) {
+        return !(grapevine instanceof RestartableGrapevine node)
+                || node.isUsed()
+                || !Stream.of(beans.getDependentBeans("grapevine")).allMatch(name -> isAutoConfigured(name, beans));
+    }
 
-private static boolean isAutoConfigured(String name, DefaultListableBeanFactory beans) {
-Method factory = beans.containsBeanDefinition(name) && beans.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition ? definition.getResolvedFactoryMethod() : null;
-return factory != null && factory.getDeclaringClass().getPackageName().startsWith(NodeStopper.class.getPackageName());
-}
+    private static boolean isAutoConfigured(String name, DefaultListableBeanFactory beans) {
+        Method factory = beans.containsBeanDefinition(name)
+                        && beans.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition
+                ? definition.getResolvedFactoryMethod()
+                : null;
+        return factory != null
+                && factory.getDeclaringClass().getPackageName().startsWith(NodeStopper.class.getPackageName());
+    }
 
-private long lostEvents() {
+    private long lostEvents() {
         return pending.stream()
                 .mapToLong(sends -> sends.lostEvents().getAsLong())
                 .sum();

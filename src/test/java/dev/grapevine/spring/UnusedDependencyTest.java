@@ -2,7 +2,6 @@ package dev.grapevine.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.Grapevine;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -38,80 +37,144 @@ import reactor.core.publisher.Mono;
 @Tag("ci")
 class UnusedDependencyTest {
 
-private final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-SpringApplicationBuilder application() { return new SpringApplicationBuilder(App.class).web(WebApplicationType.REACTIVE); }
+    SpringApplicationBuilder application() {
+        return new SpringApplicationBuilder(App.class).web(WebApplicationType.REACTIVE);
+    }
 
-Map<String, Integer> statuses() {
-Map<String, Integer> statuses = new TreeMap<>(Map.of("/empty", 204, "/moved", 302, "/missing", 404, "/conflict", 409, "/thrown", 500, "/failed", 500));
-Stream.of("/json", "/future", "/list", "/status", "/ticks", "/entity", "/silent").forEach(path -> statuses.put(path, 200));
-return statuses;
-}
+    Map<String, Integer> statuses() {
+        Map<String, Integer> statuses = new TreeMap<>(Map.of(
+                "/empty", 204, "/moved", 302, "/missing", 404, "/conflict", 409, "/thrown", 500, "/failed", 500));
+        Stream.of("/json", "/future", "/list", "/status", "/ticks", "/entity", "/silent")
+                .forEach(path -> statuses.put(path, 200));
+        return statuses;
+    }
 
-@Test
-void theResponsesAreTheSame() throws Exception {
-List<String> without = responses(withoutGrapevine());
+    @Test
+    void theResponsesAreTheSame() throws Exception {
+        List<String> without = responses(withoutGrapevine());
 
-assertThat(responses("grapevine.enabled=true")).containsExactlyElementsOf(without);
-assertThat(responses("grapevine.caches=unrelated")).containsExactlyElementsOf(without);
-}
+        assertThat(responses("grapevine.enabled=true")).containsExactlyElementsOf(without);
+        assertThat(responses("grapevine.caches=unrelated")).containsExactlyElementsOf(without);
+    }
 
-static String withoutGrapevine() {
-return "spring.autoconfigure.exclude=" + String.join(",", ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream().filter(name -> name.startsWith("dev.grapevine.")).toList());
-}
+    static String withoutGrapevine() {
+        return "spring.autoconfigure.exclude="
+                + String.join(
+                        ",",
+                        ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
+                                .filter(name -> name.startsWith("dev.grapevine."))
+                                .toList());
+    }
 
-private List<String> responses(String property) throws Exception {
-List<String> responses = new ArrayList<>();
-try (var context = application().properties(property, "spring.application.name=unused", "grapevine.bind=127.0.0.1:0", "server.address=127.0.0.1", "server.port=0").run()) {
-String server = "http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port");
-for (var expected : statuses().entrySet()) {
-HttpResponse<String> response = http.sendAsync(HttpRequest.newBuilder(URI.create(server + expected.getKey())).build(), HttpResponse.BodyHandlers.ofString()).get(30, TimeUnit.SECONDS);
-assertThat(response.statusCode()).as(expected.getKey()).isEqualTo(expected.getValue());
-responses.add(expected.getKey() + " " + describe(response));
-}
-}
-return responses;
-}
+    private List<String> responses(String property) throws Exception {
+        List<String> responses = new ArrayList<>();
+        try (var context = application()
+                .properties(
+                        property,
+                        "spring.application.name=unused",
+                        "grapevine.bind=127.0.0.1:0",
+                        "server.address=127.0.0.1",
+                        "server.port=0")
+                .run()) {
+            String server = "http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port");
+            for (var expected : statuses().entrySet()) {
+                HttpResponse<String> response = http.sendAsync(
+                                HttpRequest.newBuilder(URI.create(server + expected.getKey()))
+                                        .build(),
+                                HttpResponse.BodyHandlers.ofString())
+                        .get(30, TimeUnit.SECONDS);
+                assertThat(response.statusCode()).as(expected.getKey()).isEqualTo(expected.getValue());
+                responses.add(expected.getKey() + " " + describe(response));
+            }
+        }
+        return responses;
+    }
 
-/** Omits the times and ids, and the length of the error bodies that contain them. */
-private static String describe(HttpResponse<String> response) {
-Map<String, List<String>> headers = new TreeMap<>(response.headers().map());
-headers.remove("date");
-if (response.statusCode() >= 400) { headers.remove("content-length"); }
-return headers + response.body().replaceAll("\"(timestamp|requestId)\":\"[^\"]*\"", "");
-}
+    /** Omits the times and ids, and the length of the error bodies that contain them. */
+    private static String describe(HttpResponse<String> response) {
+        Map<String, List<String>> headers = new TreeMap<>(response.headers().map());
+        headers.remove("date");
+        if (response.statusCode() >= 400) {
+            headers.remove("content-length");
+        }
+        return headers + response.body().replaceAll("\"(timestamp|requestId)\":\"[^\"]*\"", "");
+    }
 
-record Item(String name) {}
+    record Item(String name) {}
 
-@RestController
-@EnableAutoConfiguration
-static class App {
+    @RestController
+    @EnableAutoConfiguration
+    static class App {
 
-@GetMapping("/json") Item json() { return new Item("thé\nvert"); }
+        @GetMapping("/json")
+        Item json() {
+            return new Item("thé\nvert");
+        }
 
-@GetMapping("/future") CompletableFuture<Item> future() { return CompletableFuture.supplyAsync(this::json); }
+        @GetMapping("/future")
+        CompletableFuture<Item> future() {
+            return CompletableFuture.supplyAsync(this::json);
+        }
 
-@GetMapping("/empty") Mono<ResponseEntity<Void>> empty() { return Mono.delay(Duration.ofMillis(1)).thenReturn(ResponseEntity.noContent().build()); }
+        @GetMapping("/empty")
+        Mono<ResponseEntity<Void>> empty() {
+            return Mono.delay(Duration.ofMillis(1))
+                    .thenReturn(ResponseEntity.noContent().build());
+        }
 
-@GetMapping("/moved") ResponseEntity<?> moved() { return ResponseEntity.status(HttpStatus.FOUND).header("Location", "/json").build(); }
+        @GetMapping("/moved")
+        ResponseEntity<?> moved() {
+            return ResponseEntity.status(HttpStatus.FOUND)
+                    .header("Location", "/json")
+                    .build();
+        }
 
-@GetMapping("/conflict") Mono<Item> conflict() { return Mono.error(new ResponseStatusException(HttpStatus.CONFLICT)); }
+        @GetMapping("/conflict")
+        Mono<Item> conflict() {
+            return Mono.error(new ResponseStatusException(HttpStatus.CONFLICT));
+        }
 
-@GetMapping("/thrown") Item thrown() { throw new IllegalStateException("expected"); }
+        @GetMapping("/thrown")
+        Item thrown() {
+            throw new IllegalStateException("expected");
+        }
 
-@GetMapping("/list") Flux<Object> list() { return Flux.<Object>just(json(), json()).onBackpressureDrop(); }
+        @GetMapping("/list")
+        Flux<Object> list() {
+            return Flux.<Object>just(json(), json()).onBackpressureDrop();
+        }
 
-/** Loses its event unless there is demand during the subscription. */
-@GetMapping("/status") Flux<ServerSentEvent<Item>> status() { return events(Flux.just(json()).onBackpressureDrop()); }
+        /** Loses its event unless there is demand during the subscription. */
+        @GetMapping("/status")
+        Flux<ServerSentEvent<Item>> status() {
+            return events(Flux.just(json()).onBackpressureDrop());
+        }
 
-@GetMapping("/ticks") Flux<ServerSentEvent<Long>> ticks() { return events(Flux.interval(Duration.ZERO, Duration.ofHours(1)).take(1)); }
+        @GetMapping("/ticks")
+        Flux<ServerSentEvent<Long>> ticks() {
+            return events(Flux.interval(Duration.ZERO, Duration.ofHours(1)).take(1));
+        }
 
-@GetMapping("/entity") ResponseEntity<Flux<ServerSentEvent<Object>>> entity() { return ResponseEntity.ok().header("X-Page", "own").body(events(Flux.just(json(), " two\nlines", 3))); }
+        @GetMapping("/entity")
+        ResponseEntity<Flux<ServerSentEvent<Object>>> entity() {
+            return ResponseEntity.ok().header("X-Page", "own").body(events(Flux.just(json(), " two\nlines", 3)));
+        }
 
-@GetMapping("/silent") Flux<ServerSentEvent<Item>> silent() { return Flux.empty(); }
+        @GetMapping("/silent")
+        Flux<ServerSentEvent<Item>> silent() {
+            return Flux.empty();
+        }
 
-@GetMapping("/failed") Flux<ServerSentEvent<Item>> failed() { return Flux.error(new IllegalStateException("expected")); }
+        @GetMapping("/failed")
+        Flux<ServerSentEvent<Item>> failed() {
+            return Flux.error(new IllegalStateException("expected"));
+        }
 
-private static <T> Flux<ServerSentEvent<T>> events(Flux<T> values) { return values.map(value -> ServerSentEvent.builder(value).id("7").build()); }
-}
+        private static <T> Flux<ServerSentEvent<T>> events(Flux<T> values) {
+            return values.map(value -> ServerSentEvent.builder(value).id("7").build());
+        }
+    }
 }

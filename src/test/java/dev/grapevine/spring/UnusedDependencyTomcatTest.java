@@ -15,19 +15,37 @@ import org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBo
 @NullMarked
 class UnusedDependencyTomcatTest extends UnusedDependencyTest {
 
-@Override
-SpringApplicationBuilder application() { return super.application().sources(ServletResults.class).web(WebApplicationType.SERVLET); }
+    @Override
+    SpringApplicationBuilder application() {
+        return super.application().sources(ServletResults.class).web(WebApplicationType.SERVLET);
+    }
 
-@Override
-Map<String, Integer> statuses() { Map<String, Integer> statuses = super.statuses(); statuses.putAll(Map.of("/callable", 200, "/emitter", 200, "/download", 200)); return statuses; }
+    @Override
+    Map<String, Integer> statuses() {
+        Map<String, Integer> statuses = super.statuses();
+        statuses.putAll(Map.of("/callable", 200, "/emitter", 200, "/download", 200));
+        return statuses;
+    }
 
-@RestController
-static class ServletResults {
+    @RestController
+    static class ServletResults {
 
-@GetMapping("/callable") Callable<String> callable() { return () -> "called"; }
+        @GetMapping("/callable")
+        Callable<String> callable() {
+            return () -> "called";
+        }
 
-@GetMapping("/emitter") Object emitter() throws IOException { SseEmitter emitter = new SseEmitter(); emitter.send("sent"); emitter.complete(); return emitter; }
+        @GetMapping("/emitter")
+        Object emitter() throws IOException {
+            SseEmitter emitter = new SseEmitter();
+            emitter.send("sent");
+            emitter.complete();
+            return emitter;
+        }
 
-@GetMapping("/download") StreamingResponseBody download() { return body -> body.write('a'); }
-}
+        @GetMapping("/download")
+        StreamingResponseBody download() {
+            return body -> body.write('a');
+        }
+    }
 }

@@ -68,7 +68,8 @@ final class EvictionWaiter {
     }
 
     synchronized void leaveToResponses(NamedCache cache) {
-        Deferral deferral = new Deferral(deferrals.get() + 1, cache.confirmation().cache());
+        Deferral deferral =
+                new Deferral(deferrals.get() + 1, cache.confirmation().cache());
         deferred.put(cache, deferral);
         Request request = CURRENT.get();
         if (request != null) {

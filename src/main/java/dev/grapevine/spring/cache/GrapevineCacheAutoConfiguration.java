@@ -64,11 +64,14 @@ public class GrapevineCacheAutoConfiguration {
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     @ConditionalOnMissingBean
     SharedCaches grapevineSharedCaches(
-            Grapevine grapevine, DaemonPools pools, @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
+            Grapevine grapevine,
+            DaemonPools pools,
+            @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
         return new SharedCaches(grapevine, application.getIfAvailable(() -> threads(pools)));
     }
 
-    private static Scheduler threads(DaemonPools pools) { return pools.scheduler("grapevine-caches-", THREADS);
+    private static Scheduler threads(DaemonPools pools) {
+        return pools.scheduler("grapevine-caches-", THREADS);
     }
 
     /** Subscribes to remote evictions before the application starts work. */
@@ -114,7 +117,9 @@ public class GrapevineCacheAutoConfiguration {
                 GrapevineEvictionProperties eviction,
                 ListableBeanFactory beans,
                 ObjectProvider<SharedCaches> caches,
-                TransactionTracker transactions, DaemonPools pools,  @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
+                TransactionTracker transactions,
+                DaemonPools pools,
+                @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
             Scheduler timer = application.getIfAvailable(() -> threads(pools));
             // A simulated node makes no progress while a caller waits for it.
             Duration wait = beans.containsBean("grapevineSimulatedNode") ? Duration.ZERO : eviction.evictionWait();

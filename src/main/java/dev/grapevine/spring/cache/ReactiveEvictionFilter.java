@@ -22,7 +22,9 @@ final class ReactiveEvictionFilter implements WebFilter {
 
     @Override
     public Mono<Void> filter(ServerWebExchange exchange, WebFilterChain chain) {
-        Supplier<Mono<Void>> confirmation = caches.get().waiter().beginRequest(exchange.getRequest().getMethod().name())::confirmation;
+        Supplier<Mono<Void>> confirmation = caches.get()
+                .waiter()
+                .beginRequest(exchange.getRequest().getMethod().name())::confirmation;
         exchange.getResponse().beforeCommit(confirmation);
         return chain.filter(exchange).then(Mono.defer(confirmation));
     }

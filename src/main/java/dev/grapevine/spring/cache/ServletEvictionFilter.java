@@ -21,7 +21,7 @@ import org.springframework.web.filter.OncePerRequestFilter;
 @Order(Ordered.HIGHEST_PRECEDENCE + 1)
 final class ServletEvictionFilter extends OncePerRequestFilter {
 
- private static final String ATTRIBUTE = EvictionWaiter.Request.class.getName();
+    private static final String ATTRIBUTE = EvictionWaiter.Request.class.getName();
 
     private final Supplier<NamedCaches> caches;
 
@@ -38,7 +38,8 @@ final class ServletEvictionFilter extends OncePerRequestFilter {
     protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws IOException, ServletException {
         EvictionWaiter.Request evictions = request.getAttribute(ATTRIBUTE) instanceof EvictionWaiter.Request resumed
-                ? resumed : caches.get().waiter().beginRequest(request.getMethod());
+                ? resumed
+                : caches.get().waiter().beginRequest(request.getMethod());
         request.setAttribute(ATTRIBUTE, evictions);
         Runnable unbind = evictions.bindToThread();
         try {
@@ -56,13 +57,19 @@ final class ServletEvictionFilter extends OncePerRequestFilter {
     /** Unlike Spring MVC, a servlet may complete its asynchronous request without another dispatch. */
     private record CompletionListener(EvictionWaiter.Request evictions) implements AsyncListener {
 
-        @Override public void onComplete(AsyncEvent event) { evictions.await(); }
+        @Override
+        public void onComplete(AsyncEvent event) {
+            evictions.await();
+        }
 
-        @Override public void onTimeout(AsyncEvent event) {}
+        @Override
+        public void onTimeout(AsyncEvent event) {}
 
-        @Override public void onError(AsyncEvent event) {}
+        @Override
+        public void onError(AsyncEvent event) {}
 
-        @Override public void onStartAsync(AsyncEvent event) {}
+        @Override
+        public void onStartAsync(AsyncEvent event) {}
     }
 
     private static final class HeldResponse extends HttpServletResponseWrapper {
@@ -76,7 +83,8 @@ final class ServletEvictionFilter extends OncePerRequestFilter {
 
         /** A stream does not wait again for each of its events. */
         private void awaitBeforeCommit() {
-            if (!isCommitted()) { evictions.await();
+            if (!isCommitted()) {
+                evictions.await();
             }
         }
 

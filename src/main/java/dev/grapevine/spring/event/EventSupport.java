@@ -27,14 +27,16 @@ class EventSupport {
     static final String SCHEDULER = "grapevineEventScheduler";
 
     private static final int MAX_THREADS = 16;
-    
 
     /** Not a default candidate, so it is never injected where an application asks for any {@code Scheduler}. */
     @Bean(name = SCHEDULER, defaultCandidate = false)
     Scheduler grapevineEventScheduler(
             @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application, DaemonPools pools) {
-return application.getIfAvailable(() -> pools.scheduler("grapevine-events-", new ThreadPoolExecutor(0, MAX_THREADS, 0, TimeUnit.SECONDS, new SynchronousQueue<>(), EventSupport::awaitThread)));
-}
+        return application.getIfAvailable(() -> pools.scheduler(
+                "grapevine-events-",
+                new ThreadPoolExecutor(
+                        0, MAX_THREADS, 0, TimeUnit.SECONDS, new SynchronousQueue<>(), EventSupport::awaitThread)));
+    }
 
     /** In a burst, threads whose listeners have returned may not be back in the pool yet. */
     private static void awaitThread(Runnable task, ThreadPoolExecutor pool) {

@@ -56,7 +56,7 @@ public final class RestartableGrapevine implements Grapevine {
     private volatile Grapevine node;
     private final NodeScoped<Grapevine> streams;
     private final JobTransactions transactions;
- private volatile boolean isUsed;
+    private volatile boolean isUsed;
 
     public RestartableGrapevine(
             Supplier<Grapevine> nodes, GrapevineTracing tracing, UnaryOperator<Leases> leaseDefaults) {
@@ -75,12 +75,17 @@ public final class RestartableGrapevine implements Grapevine {
     }
 
     /** Returns whether anything has been opened that still works after the drain, which a service does not. */
-public boolean isUsed() { return isUsed; }
+    public boolean isUsed() {
+        return isUsed;
+    }
 
-private <T> NodeScoped<T> open(Function<Grapevine, T> handle) { isUsed = true; return new NodeScoped<>(() -> node, handle); }
+    private <T> NodeScoped<T> open(Function<Grapevine, T> handle) {
+        isUsed = true;
+        return new NodeScoped<>(() -> node, handle);
+    }
 
-@Override
-public Mono<Grapevine> start() {
+    @Override
+    public Mono<Grapevine> start() {
         return node.start().thenReturn(this);
     }
 
@@ -276,8 +281,7 @@ public Mono<Grapevine> start() {
 
     @Override
     public <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options) {
-        return new RestartableQueue<>(
-                open(now -> now.queue(name, codec, options))::get, transactions);
+        return new RestartableQueue<>(open(now -> now.queue(name, codec, options))::get, transactions);
     }
 
     @Override
@@ -337,8 +341,7 @@ public Mono<Grapevine> start() {
 
     @Override
     public <K> KeyedCounters<K> counters(String name, Codec<K> keys, Duration timeToLive) {
-        return new RestartableType.OfKeyedCounters<>(
-                open(now -> now.counters(name, keys, timeToLive)));
+        return new RestartableType.OfKeyedCounters<>(open(now -> now.counters(name, keys, timeToLive)));
     }
 
     @Override

@@ -192,7 +192,7 @@ final class NonBlockingResponse extends HttpServletResponseWrapper
     private void whenWritten(Runnable next) {
         synchronized (this) {
             if (isWaiting && hasBrowserStream) {
- heldRequest = next;
+                heldRequest = next;
                 return;
             }
         }

@@ -101,36 +101,52 @@ class EvictionWaitTest {
     }
 
     @RestController
-record Requests(CacheManager caches, Sweeper sweeper) {
+    record Requests(CacheManager caches, Sweeper sweeper) {
 
-@RequestMapping("/async")
-CompletableFuture<ResponseEntity<Void>> async() {
-return CompletableFuture.runAsync(caches::resetCaches, CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS)).thenApply(none -> ResponseEntity.noContent().build());
-}
+        @RequestMapping("/async")
+        CompletableFuture<ResponseEntity<Void>> async() {
+            return CompletableFuture.runAsync(
+                            caches::resetCaches, CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS))
+                    .thenApply(none -> ResponseEntity.noContent().build());
+        }
 
-@RequestMapping("/failing")
-void failing() { caches.resetCaches(); throw new ArithmeticException("expected"); }
+        @RequestMapping("/failing")
+        void failing() {
+            caches.resetCaches();
+            throw new ArithmeticException("expected");
+        }
 
-@RequestMapping("/during-sweep")
-CompletableFuture<Void> duringSweep() { CompletableFuture<Void> swept = new CompletableFuture<>(); sweeper.due.add(swept); return swept; }
-}
+        @RequestMapping("/during-sweep")
+        CompletableFuture<Void> duringSweep() {
+            CompletableFuture<Void> swept = new CompletableFuture<>();
+            sweeper.due.add(swept);
+            return swept;
+        }
+    }
 
-static class Sweeper {
+    static class Sweeper {
 
-final Queue<CompletableFuture<Void>> due = new ConcurrentLinkedQueue<>();
-private final CacheManager caches;
+        final Queue<CompletableFuture<Void>> due = new ConcurrentLinkedQueue<>();
+        private final CacheManager caches;
 
-Sweeper(CacheManager caches) { this.caches = caches; }
+        Sweeper(CacheManager caches) {
+            this.caches = caches;
+        }
 
-@Scheduled(fixedDelay = 20)
-void sweep() { if (!due.isEmpty()) { caches.resetCaches(); due.remove().complete(null); } }
-}
+        @Scheduled(fixedDelay = 20)
+        void sweep() {
+            if (!due.isEmpty()) {
+                caches.resetCaches();
+                due.remove().complete(null);
+            }
+        }
+    }
 
-@Configuration(proxyBeanMethods = false)
+    @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
     @EnableCaching
     @EnableScheduling
-@Import({Prices.class, Requests.class, Sweeper.class})
+    @Import({Prices.class, Requests.class, Sweeper.class})
     static class Application {
         @Bean
         CacheManager cacheManager() {
@@ -178,9 +194,11 @@ void sweep() { if (!due.isEmpty()) { caches.resetCaches(); due.remove().complete
         peer.start().then(caches.ready()).block(SOON);
     }
 
-    SpringApplicationBuilder application() { return CachingApplications.start(Application.class).web(WebApplicationType.REACTIVE); }
+    SpringApplicationBuilder application() {
+        return CachingApplications.start(Application.class).web(WebApplicationType.REACTIVE);
+    }
 
-@AfterAll
+    @AfterAll
     void close() {
         peer.close();
         here.close();
@@ -221,12 +239,17 @@ void sweep() { if (!due.isEmpty()) { caches.resetCaches(); due.remove().complete
                                 new MockHttpServletResponse(),
                                 (request, response) -> cache(here).evict("tea"));
             default -> assertThat(request(HttpMethod.POST, kind).block()).isIn(200, 204);
-} }
+        }
+    }
 
-/** Emits the status once the response has ended. */
-Mono<Integer> request(HttpMethod method, String path) {
-return WebClient.create("http://127.0.0.1:" + here.getEnvironment().getProperty("local.server.port")).method(method).uri(path).exchangeToMono(response -> response.toEntity(String.class)).map(response -> response.getStatusCode().value());
-}
+    /** Emits the status once the response has ended. */
+    Mono<Integer> request(HttpMethod method, String path) {
+        return WebClient.create("http://127.0.0.1:" + here.getEnvironment().getProperty("local.server.port"))
+                .method(method)
+                .uri(path)
+                .exchangeToMono(response -> response.toEntity(String.class))
+                .map(response -> response.getStatusCode().value());
+    }
 
     /** Returns whether the call ends while the other instance is still applying its eviction. */
     boolean endsEarly(Mono<?> call, long patienceMillis) throws Exception {
@@ -262,7 +285,10 @@ return WebClient.create("http://127.0.0.1:" + here.getEnvironment().getProperty(
                 "reactive transaction",
                 "servlet",
                 "/void",
-                "/direct", "/async", "/during-sweep", "/stream"
+                "/direct",
+                "/async",
+                "/during-sweep",
+                "/stream"
             })
     void aChangeEndsOnlyWhenTheOtherInstanceHasAppliedIt(String kind) throws Exception {
         Mono<Object> call = Mono.fromCallable(() -> {
@@ -275,18 +301,19 @@ return WebClient.create("http://127.0.0.1:" + here.getEnvironment().getProperty(
     }
 
     @ParameterizedTest
-@ValueSource(strings = {"/async", "/failing"})
-void aGetWaitsForItsOwnEvictionOnAnyThread(String path) throws Exception {
-assertThat(endsEarly(request(HttpMethod.GET, path), 300)).isFalse();
-}
+    @ValueSource(strings = {"/async", "/failing"})
+    void aGetWaitsForItsOwnEvictionOnAnyThread(String path) throws Exception {
+        assertThat(endsEarly(request(HttpMethod.GET, path), 300)).isFalse();
+    }
 
-@Test
-void aGetDoesNotWaitForAScheduledMethod() throws Exception {
-assertThat(endsEarly(request(HttpMethod.GET, "/during-sweep"), SOON.toMillis() / 4)).isTrue();
-}
+    @Test
+    void aGetDoesNotWaitForAScheduledMethod() throws Exception {
+        assertThat(endsEarly(request(HttpMethod.GET, "/during-sweep"), SOON.toMillis() / 4))
+                .isTrue();
+    }
 
-@Test
-void aVoidMethodDoesNotBlockANonBlockingThread() throws Exception {
+    @Test
+    void aVoidMethodDoesNotBlockANonBlockingThread() throws Exception {
         Mono<Void> call = Mono.<Void>fromRunnable(() -> prices.evict("tea")).subscribeOn(Schedulers.parallel());
 
         assertThat(endsEarly(call, SOON.toMillis() / 2)).isTrue();

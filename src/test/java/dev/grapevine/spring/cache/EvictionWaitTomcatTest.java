@@ -23,50 +23,71 @@ import reactor.core.publisher.Mono;
 @NullMarked
 class EvictionWaitTomcatTest extends EvictionWaitTest {
 
-@Override
-SpringApplicationBuilder application() { return super.application().sources(ServletRequests.class).web(WebApplicationType.SERVLET); }
+    @Override
+    SpringApplicationBuilder application() {
+        return super.application().sources(ServletRequests.class).web(WebApplicationType.SERVLET);
+    }
 
-@Test
-void aRequestThatCompletesWithoutADispatchWaits() throws Exception {
-assertThat(endsEarly(request(HttpMethod.POST, "/completed"), 300)).isFalse();
-}
+    @Test
+    void aRequestThatCompletesWithoutADispatchWaits() throws Exception {
+        assertThat(endsEarly(request(HttpMethod.POST, "/completed"), 300)).isFalse();
+    }
 
-@Test
-void aGetDoesNotWaitForAnotherRequest() throws Exception {
-CompletableFuture<Integer> read = request(HttpMethod.GET, "/read").toFuture();
-assertThat(here.getBean(ServletRequests.class).reading).succeedsWithin(CachingApplications.SOON);
-Mono<Integer> write = request(HttpMethod.POST, "/write").cache();
+    @Test
+    void aGetDoesNotWaitForAnotherRequest() throws Exception {
+        CompletableFuture<Integer> read = request(HttpMethod.GET, "/read").toFuture();
+        assertThat(here.getBean(ServletRequests.class).reading).succeedsWithin(CachingApplications.SOON);
+        Mono<Integer> write = request(HttpMethod.POST, "/write").cache();
 
-assertThat(endsEarly(write.or(Mono.fromFuture(read)), 5_000)).isTrue();
-assertThat(read).isCompletedWithValue(200);
-assertThat(write.block(CachingApplications.SOON)).isEqualTo(200);
-}
+        assertThat(endsEarly(write.or(Mono.fromFuture(read)), 5_000)).isTrue();
+        assertThat(read).isCompletedWithValue(200);
+        assertThat(write.block(CachingApplications.SOON)).isEqualTo(200);
+    }
 
-@RestController
-static class ServletRequests {
+    @RestController
+    static class ServletRequests {
 
-final CompletableFuture<Boolean> reading = new CompletableFuture<>();
-private final CompletableFuture<Boolean> written = new CompletableFuture<>();
-private final CacheManager caches;
+        final CompletableFuture<Boolean> reading = new CompletableFuture<>();
+        private final CompletableFuture<Boolean> written = new CompletableFuture<>();
+        private final CacheManager caches;
 
-ServletRequests(CacheManager caches) { this.caches = caches; }
+        ServletRequests(CacheManager caches) {
+            this.caches = caches;
+        }
 
-@PostMapping({"/void", "/direct"})
-void direct() { caches.resetCaches(); }
+        @PostMapping({"/void", "/direct"})
+        void direct() {
+            caches.resetCaches();
+        }
 
-@PostMapping("/stream")
-StreamingResponseBody stream() { return body -> { body.write('a'); body.flush(); caches.resetCaches(); }; }
+        @PostMapping("/stream")
+        StreamingResponseBody stream() {
+            return body -> {
+                body.write('a');
+                body.flush();
+                caches.resetCaches();
+            };
+        }
 
-@PostMapping("/completed")
-void completed(HttpServletRequest request, HttpServletResponse response) {
-AsyncContext async = request.startAsync(request, response);
-CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS).execute(() -> { caches.resetCaches(); async.complete(); });
-}
+        @PostMapping("/completed")
+        void completed(HttpServletRequest request, HttpServletResponse response) {
+            AsyncContext async = request.startAsync(request, response);
+            CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS).execute(() -> {
+                caches.resetCaches();
+                async.complete();
+            });
+        }
 
-@GetMapping("/read")
-boolean read() { reading.complete(true); return written.join(); }
+        @GetMapping("/read")
+        boolean read() {
+            reading.complete(true);
+            return written.join();
+        }
 
-@PostMapping("/write")
-void write() { caches.resetCaches(); written.complete(true); }
-}
+        @PostMapping("/write")
+        void write() {
+            caches.resetCaches();
+            written.complete(true);
+        }
+    }
 }
