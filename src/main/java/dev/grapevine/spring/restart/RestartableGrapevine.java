@@ -56,6 +56,7 @@ public final class RestartableGrapevine implements Grapevine {
     private volatile Grapevine node;
     private final NodeScoped<Grapevine> streams;
     private final JobTransactions transactions;
+    private final UnaryOperator<Leases> leaseDefaults;
     private volatile boolean isUsed;
 
     public RestartableGrapevine(
@@ -286,7 +287,7 @@ public final class RestartableGrapevine implements Grapevine {
 
     @Override
     public Leases leases(Replicas rule) {
-        return new RestartableLeases(open(now -> now.leases(rule)));
+        return new RestartableLeases(open(now -> leaseDefaults.apply(now.leases(rule))));
     }
 
     @Override
