@@ -68,6 +68,7 @@ class PartialViewSocketTest {
     }
 
     @Test
+    @Tag("ci")
     void messagesWritesAndCallsReachMembersWithoutALinkAndSurviveTheCrashOfARelay() {
         Node source = nodes.get(1);
         Node distant = sendThroughRelays(source);

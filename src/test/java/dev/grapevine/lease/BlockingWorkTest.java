@@ -187,6 +187,7 @@ class BlockingWorkTest {
     }
 
     @Test
+    @Tag("ci")
     void workThatCompletesOnAnotherSchedulerIsReleasedBeforeItsCallCompletes() {
         Mono<Integer> one = Mono.fromCallable(() -> 1).subscribeOn(Schedulers.boundedElastic());
         Mono<Integer> first = Flux.range(0, 10)

@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.reactivestreams.Publisher;
 import reactor.core.Disposable;
@@ -255,6 +256,7 @@ class WorkQueueTest {
     }
 
     @Test
+    @Tag("ci")
     void aJobThatTakesAnHourRunsOnceAcrossAShortLossOfItsLink() {
         work(1, 1, job -> take(Duration.ofHours(1)));
         Mono<Void> sent = started(at(0).send("a"));

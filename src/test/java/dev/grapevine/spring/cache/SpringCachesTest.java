@@ -184,6 +184,7 @@ class SpringCachesTest {
     }
 
     @Test
+    @Tag("ci")
     void whatIsEvictedInATransactionIsToldWhenItIsCommitted() {
         start();
         TransactionTemplate transaction = new TransactionTemplate(here.getBean(NoDatabase.class));
