@@ -1,5 +1,8 @@
 package dev.grapevine.queue;
 
+import dev.grapevine.codec.Codecs;
+
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -80,7 +83,8 @@ class SuspectedJobsTest {
     @CsvSource({"false, false", "true, false", "false, true"})
     void prefetchedJobsAreNoSuspects(boolean isSent, boolean isDisposed) {
         JobCluster jobs = new JobCluster(2);
-        Disposable worker = hang(jobs);
+        jobs.await(jobs.cluster.node(1).map("carts", Codecs.utf8()).put("ada", "apples"));
+Disposable worker = hang(jobs);
         jobs.await(Flux.range(0, 100).flatMap(i -> jobs.queue(1).send("short")).then());
         ALL.forEach(job -> (isSent ? jobs.queue(1).send(job) : jobs.queue(1).enqueue(job)).subscribe());
         jobs.until(() -> running.size() == 4);
@@ -108,6 +112,21 @@ class SuspectedJobsTest {
 
         assertThat(unfinished(jobs)).hasSize(waiting);
         assertThat(unfinished(jobs)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 60, 300, 0", "4, 60, 300, 0", "1, 20, 300, 0", "4, 10, 300, 0", "1, 20, 0, 500"})
+    void aJobInABacklogThatHaltsItsOwnerIsASuspect(int concurrency, int bulkSize, int othersMillis, int haltMillis) {
+        JobCluster jobs = new JobCluster(2);
+        jobs.await(Flux.fromIterable(ALL).window(bulkSize).concatMap(jobs.queue(0)::enqueueAll).then());
+        jobs.await(jobs.queue(0).work(concurrency, job -> job.value().equals("45")
+                ? Mono.delay(Duration.ofMillis(haltMillis), jobs.cluster.scheduler()).doOnNext(due -> jobs.cluster.crash(0)).then(Mono.never())
+                : jobs.sleep(Duration.ofMillis(othersMillis)).doOnSuccess(end -> jobs.done.add(job.value()))));
+        jobs.cluster.advance(RECOVERY);
+
+        jobs.work(SECOND, 1);
+
+        assertThat(unfinished(jobs)).contains("45").hasSizeLessThanOrEqualTo(concurrency);
     }
 
     private Disposable hang(JobCluster jobs) {

@@ -78,7 +78,7 @@ final class AttemptScheduler implements JobIndex.Listener {
         }
         return !state.owner().equals(before.owner())
                 || before.phase() == JobState.Phase.PENDING
-                || (state.isRunning() && !before.isRunning());
+                || (state.isRunning() && !before.isRunning() && entry.call == 0);
     }
 
     private static boolean isOnlyForOrder(JobEntry entry, @Nullable JobState before) {
@@ -134,9 +134,10 @@ final class AttemptScheduler implements JobIndex.Listener {
             return lane.inFlight < WINDOW;
         }
         JobLane running = lane.owner.lanes.get(new JobLane.Key(lane.key.queue(), JobLane.RUNNING));
-        return running == null
+        List<JobEntry> suspects = running == null ? List.of() : running.due.stream().filter(other -> other.concurrency() != JobPolicy.UNLIMITED).toList();
+ return suspects.isEmpty()
                 ? hasWorker.test(lane.key.queue().name)
-                : JobPolicy.mayStart(entry, running.due, JobEntry::concurrency);
+                : JobPolicy.mayStart(entry, suspects, JobEntry::concurrency);
     }
 
     private void start(JobEntry entry, JobLane lane) {

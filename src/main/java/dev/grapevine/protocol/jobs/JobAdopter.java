@@ -92,7 +92,7 @@ final class JobAdopter {
             return startedAt + STALE_NANOS - index.now().nanos();
         }
         for (JobOwner owner : gone) {
-            long rank = rank(owner.origin) + (isNewTo(owner) ? 2 : 0);
+            long rank = rank(owner.origin);
             for (JobLane lane : List.copyOf(owner.lanes.values())) {
                 long wait = untilAdoption(lane, rank, context.isMinority(), isLast);
                 if (wait > 0) {
@@ -131,14 +131,6 @@ final class JobAdopter {
                 .limit(JOBS_PER_AGREEMENT)
                 .toList()
                 .forEach(entry -> table.update(entry, entry.state.with(JobState.Phase.QUEUED, index.self)));
-    }
-
-    /** The replacement of a lost owner gives way to the members that know which workers it had. */
-    private boolean isNewTo(JobOwner owner) {
-        return owner.releasedAt == null
-                && !formerPeers.containsKey(owner.origin)
-                && index.members().size() > 1
-                && index.now().nanos() - startedAt < STALE_NANOS;
     }
 
     private long rank(Origin owner) {

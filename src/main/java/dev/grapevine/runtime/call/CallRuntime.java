@@ -195,7 +195,8 @@ public final class CallRuntime {
 
     private void dispatch(CallEvent event) {
         if (event instanceof CallEvent.Execute execute) {
-            handlers.execute(execute);
+            JobLoop loop = jobs;
+handlers.execute(execute, loop != null && loop.owns(execute));
         } else if (event instanceof CallEvent.Terminal terminal) {
             gateway.end(terminal);
         } else if (event instanceof CallEvent.Next next) {

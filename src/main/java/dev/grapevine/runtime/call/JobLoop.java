@@ -342,6 +342,10 @@ public final class JobLoop {
         }
     }
 
+    boolean owns(CallEvent.Execute execute) {
+        return execute.sender().origin().equals(self) && executions.containsKey(execute.execution());
+    }
+
     void observe(CallCommand.Emit emit) {
         if (!executions.isEmpty() && executions.remove(emit.execution()) != null) {
             CallMessage.Status status = Objects.requireNonNullElse(aborted.remove(emit.execution()), emit.status());

@@ -1,5 +1,8 @@
 package dev.grapevine.runtime.call;
 
+import java.time.Duration;
+
+
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.calls.CallCore;
@@ -122,8 +125,13 @@ final class LocalHandlers {
                 });
     }
 
-    /** Runs on the event loop. */
-    void execute(CallEvent.Execute execute) {
+    /**
+     * Runs on the event loop.
+     *
+     * @param isOwnJob whether this member owns the job. It then starts after the pending turn of the {@link JobLoop}, which
+     *     sends the removal of its predecessor. Otherwise that one would be blamed if the job ends the process
+     */
+    void execute(CallEvent.Execute execute, boolean isOwnJob) {
         Registration registration = Objects.requireNonNull(registrations.get(execute.handler()));
         Invocation invocation = new Invocation(context, registration, execute, threads instanceof UserThreads);
         invocations.put(execute.execution(), invocation);
@@ -131,7 +139,8 @@ final class LocalHandlers {
             lastBeforeStop = execute.execution();
         }
         if (registration.limiter.admit(invocation)) {
-            registration.run(invocation);
+            registration.dispatcher.add(invocation);
+gateway.afterStep(isOwnJob ? registration.flushLater : registration.flush);
         }
     }
 
@@ -212,6 +221,9 @@ final class LocalHandlers {
         private final long id = gateway.nextId();
         private final TaskDispatcher dispatcher = new TaskDispatcher(threads, MAX_THREADS);
         private final Runnable flush = dispatcher::flush;
+
+/** Yields twice: to the pending turn, and to the socket writes which that schedules. */
+private final Runnable flushLater = () -> gateway.schedule(() -> gateway.schedule(flush, Duration.ZERO), Duration.ZERO);
 
         private Registration(
                 CallName name,
