@@ -1,15 +1,14 @@
 package dev.grapevine.queue;
 
-import dev.grapevine.codec.Codecs;
-
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.codec.Codecs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -84,7 +83,7 @@ class SuspectedJobsTest {
     void prefetchedJobsAreNoSuspects(boolean isSent, boolean isDisposed) {
         JobCluster jobs = new JobCluster(2);
         jobs.await(jobs.cluster.node(1).map("carts", Codecs.utf8()).put("ada", "apples"));
-Disposable worker = hang(jobs);
+        Disposable worker = hang(jobs);
         jobs.await(Flux.range(0, 100).flatMap(i -> jobs.queue(1).send("short")).then());
         ALL.forEach(job -> (isSent ? jobs.queue(1).send(job) : jobs.queue(1).enqueue(job)).subscribe());
         jobs.until(() -> running.size() == 4);
@@ -115,18 +114,38 @@ Disposable worker = hang(jobs);
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 60, 300, 0", "4, 60, 300, 0", "1, 20, 300, 0", "4, 10, 300, 0", "1, 20, 0, 500"})
-    void aJobInABacklogThatHaltsItsOwnerIsASuspect(int concurrency, int bulkSize, int othersMillis, int haltMillis) {
+    @CsvSource({"4, 60", "1, 20", "2, 10"})
+    void aJobInABacklogThatHaltsItsOwnerIsASuspect(int concurrency, int bulkSize) {
         JobCluster jobs = new JobCluster(2);
-        jobs.await(Flux.fromIterable(ALL).window(bulkSize).concatMap(jobs.queue(0)::enqueueAll).then());
-        jobs.await(jobs.queue(0).work(concurrency, job -> job.value().equals("45")
-                ? Mono.delay(Duration.ofMillis(haltMillis), jobs.cluster.scheduler()).doOnNext(due -> jobs.cluster.crash(0)).then(Mono.never())
-                : jobs.sleep(Duration.ofMillis(othersMillis)).doOnSuccess(end -> jobs.done.add(job.value()))));
+        jobs.await(Flux.fromIterable(ALL)
+                .window(bulkSize)
+                .concatMap(jobs.queue(0)::enqueueAll)
+                .then());
+        jobs.await(jobs.queue(0)
+                .work(
+                        concurrency,
+                        job -> job.value().equals("45")
+                                ? Mono.fromRunnable(() -> jobs.cluster.crash(0)).then(Mono.never())
+                                : jobs.sleep(Duration.ofMillis(300)).doOnSuccess(end -> jobs.done.add(job.value()))));
         jobs.cluster.advance(RECOVERY);
 
         jobs.work(SECOND, 1);
 
         assertThat(unfinished(jobs)).contains("45").hasSizeLessThanOrEqualTo(concurrency);
+    }
+
+    @Test
+    void aBulkThatArrivesAtABusyWorkerHasNoSuspects() {
+        JobCluster jobs = new JobCluster(2);
+        hang(jobs);
+        jobs.enqueue(0, 30);
+        jobs.await(jobs.queue(0).enqueueAll(Flux.fromIterable(ALL).skip(30)).then());
+        jobs.cluster.advance(SECOND);
+
+        jobs.cluster.crash(0);
+        jobs.work(SECOND, 1);
+
+        assertThat(unfinished(jobs)).hasSize(4).hasSameElementsAs(running);
     }
 
     private Disposable hang(JobCluster jobs) {

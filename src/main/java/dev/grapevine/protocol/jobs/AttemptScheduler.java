@@ -134,8 +134,12 @@ final class AttemptScheduler implements JobIndex.Listener {
             return lane.inFlight < WINDOW;
         }
         JobLane running = lane.owner.lanes.get(new JobLane.Key(lane.key.queue(), JobLane.RUNNING));
-        List<JobEntry> suspects = running == null ? List.of() : running.due.stream().filter(other -> other.concurrency() != JobPolicy.UNLIMITED).toList();
- return suspects.isEmpty()
+        List<JobEntry> suspects = running == null
+                ? List.of()
+                : running.due.stream()
+                        .filter(other -> other.concurrency() != JobPolicy.UNLIMITED)
+                        .toList();
+        return suspects.isEmpty()
                 ? hasWorker.test(lane.key.queue().name)
                 : JobPolicy.mayStart(entry, suspects, JobEntry::concurrency);
     }

@@ -88,9 +88,15 @@ final class WorkerTracker {
     /** An adopter can tell which jobs of one lane this member was running, but not how several lanes shared its worker. */
     private void mark(Run run) {
         JobEntry entry = index.get(run.key, run.serial);
-        if (entry != null && entry.call != 0 && index.isMine(entry) && !entry.state.isRunning()
+        if (entry != null
+                && entry.call != 0
+                && index.isMine(entry)
+                && !entry.state.isRunning()
                 && entry.state.attempts() < run.attempt
-                && entry.queue.lanes.stream().anyMatch(lane -> lane != entry.lane && lane.key.group() != JobLane.RUNNING && lane.owner.origin.equals(index.self))) {
+                && entry.queue.lanes.stream()
+                        .anyMatch(lane -> lane != entry.lane
+                                && lane.key.group() != JobLane.RUNNING
+                                && lane.owner.origin.equals(index.self))) {
             table.update(entry, entry.state.with(JobState.Phase.RUNNING, index.self));
         }
     }

@@ -196,7 +196,7 @@ public final class CallRuntime {
     private void dispatch(CallEvent event) {
         if (event instanceof CallEvent.Execute execute) {
             JobLoop loop = jobs;
-handlers.execute(execute, loop != null && loop.owns(execute));
+            handlers.execute(execute, loop != null && loop.owns(execute));
         } else if (event instanceof CallEvent.Terminal terminal) {
             gateway.end(terminal);
         } else if (event instanceof CallEvent.Next next) {

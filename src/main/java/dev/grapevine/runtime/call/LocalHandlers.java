@@ -1,8 +1,5 @@
 package dev.grapevine.runtime.call;
 
-import java.time.Duration;
-
-
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.calls.CallCore;
@@ -16,6 +13,7 @@ import dev.grapevine.request.Serving;
 import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.runtime.support.TaskDispatcher;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -140,7 +138,7 @@ final class LocalHandlers {
         }
         if (registration.limiter.admit(invocation)) {
             registration.dispatcher.add(invocation);
-gateway.afterStep(isOwnJob ? registration.flushLater : registration.flush);
+            gateway.afterStep(isOwnJob ? registration.flushLater : registration.flush);
         }
     }
 
@@ -222,8 +220,9 @@ gateway.afterStep(isOwnJob ? registration.flushLater : registration.flush);
         private final TaskDispatcher dispatcher = new TaskDispatcher(threads, MAX_THREADS);
         private final Runnable flush = dispatcher::flush;
 
-/** Yields twice: to the pending turn, and to the socket writes which that schedules. */
-private final Runnable flushLater = () -> gateway.schedule(() -> gateway.schedule(flush, Duration.ZERO), Duration.ZERO);
+        /** Yields twice: to the pending turn, and to the socket writes which that schedules. */
+        private final Runnable flushLater =
+                () -> gateway.schedule(() -> gateway.schedule(flush, Duration.ZERO), Duration.ZERO);
 
         private Registration(
                 CallName name,
