@@ -219,10 +219,7 @@ final class LocalHandlers {
         private final long id = gateway.nextId();
         private final TaskDispatcher dispatcher = new TaskDispatcher(threads, MAX_THREADS);
         private final Runnable flush = dispatcher::flush;
-
-        /** Yields twice: to the pending turn, and to the socket writes which that schedules. */
-        private final Runnable flushLater =
-                () -> gateway.schedule(() -> gateway.schedule(flush, Duration.ZERO), Duration.ZERO);
+        private final Runnable flushLater = this::flushAfterTurn;
 
         private Registration(
                 CallName name,
@@ -239,6 +236,11 @@ final class LocalHandlers {
         }
 
         /** Runs a task on a thread of this handler, after the current step. */
+        /** Yields twice: to the pending turn, and to the socket writes which that schedules. */
+        private void flushAfterTurn() {
+            gateway.schedule(() -> gateway.schedule(flush, Duration.ZERO), Duration.ZERO);
+        }
+
         void run(Runnable task) {
             dispatcher.add(task);
             gateway.afterStep(flush);
