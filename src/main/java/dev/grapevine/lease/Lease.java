@@ -24,7 +24,8 @@ public interface Lease {
      * Returns whether the lease is still held. Blocking work should check this between its steps. The answer can be
      * outdated by the time it is used, so it does not replace the {@linkplain #token() token}.
      *
-     * @return false from the holder's deadline, the cancellation of the call, or the end of the work, on
+     * @return false from the holder's deadline, the cancellation of the call, or the end of the work and its
+     *     protected branches, on
      */
     boolean isValid();
 
@@ -36,9 +37,10 @@ public interface Lease {
      * leases.run("seat/7", wait, lease -> lease.protect(seats.book(7)).timeout(limit, Mono.just(PENDING)));
      * }</pre>
      *
-     * <p>The branch is cancelled when the lease is released or lost. An error that nobody waits for is logged.
+     * <p>The branch is cancelled when the lease is released or lost. An error that nobody waits for is logged, and
+     * after a timeout the whole grace period applies.
      *
-     * @param branch a whole transaction or another write, which gets the subscriber's context
+     * @param branch a whole transaction or another write, including its {@code subscribeOn}
      * @param <T> the result type
      * @return the branch's result. It fails with {@link LeaseLostException} if the lease ends first
      */

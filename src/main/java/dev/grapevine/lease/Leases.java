@@ -183,8 +183,8 @@ public interface Leases {
 
     /**
      * Returns leases that are kept for some time after their work has ended in any way. That covers cancelled branches
-     * without {@link Lease#protect}, but each name is acquired at most once per delay. The caller gets its result without
-     * waiting, and {@link #once} is not affected.
+     * without {@link Lease#protect}, but each successor waits that long, unless the holder crashes. The caller gets its
+     * result without waiting, and {@link #once} is not affected.
      *
      * @param releaseDelay from 0, the default, to 1 h
      * @return the modified copy

@@ -211,6 +211,34 @@ class WorkUnderLeaseTest {
     }
 
     @Test
+    void theLeaseStaysValidUntilItsLastProtectedBranchEnds() {
+        List<Boolean> validity = new ArrayList<>();
+        Lease held = cluster.await(
+                at(0).withReleaseDelay(SOON).<Lease>run("a", SOON, lease -> lease.protect(
+                                after(ofSeconds(2)).doOnNext(tick -> validity.add(lease.isValid())))
+                        .or(after(ofSeconds(1)))
+                        .thenReturn(lease)),
+                SOON);
+
+        cluster.advance(ofSeconds(2));
+
+        assertThat(validity).containsExactly(true);
+        assertThat(held.isValid()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aProtectedBranchThatTimesOutKeepsTheLockForTheGracePeriod(int timeout) {
+        Mono<Long> write = endless.timeout(after(ofSeconds(timeout)));
+
+        failure(at(0).run("a", SOON, lease -> lease.protect(write)
+                .onErrorComplete()
+                .or(after(ofMillis(1_050)))));
+
+        assertAt(6, successorStart(1));
+    }
+
+    @Test
     void aProtectedBranchDoesNotStartAfterTheRelease() {
         Lease ended = cluster.await(at(0).<Lease>run("a", SOON, Mono::just), SOON);
 
@@ -240,13 +268,15 @@ class WorkUnderLeaseTest {
     }
 
     @Test
-    void aReleaseDelayOutlastsTheStopOfItsMember() {
+    void aStopHandsOverTheRestOfALongReleaseDelay() {
         at(1).holder("a");
         cluster.await(at(0).withReleaseDelay(ofSeconds(30)).run("a", SOON, Mono::just), SOON);
 
+        cluster.advance(ofSeconds(10));
         cluster.await(cluster.node(0).stop(), SOON);
 
-        assertThat(successorStart(1)).isGreaterThan(ofSeconds(30));
+        assertAt(10, elapsed());
+        assertAt(30, successorStart(1));
     }
 
     @Test

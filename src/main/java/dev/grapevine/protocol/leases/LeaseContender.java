@@ -95,9 +95,9 @@ final class LeaseContender {
         advance();
     }
 
-    void remove(Request request) {
+    void remove(Request request, long gracePeriod) {
         if (held != null && held.serves(request)) {
-            release(held, request);
+            release(held, request, gracePeriod);
         } else {
             dequeue(request);
             agenda.emit(new LeaseEffect.Released(request.id()));
@@ -243,10 +243,10 @@ final class LeaseContender {
     }
 
     /** After the release, a {@code tryRun} on any member is not refused for it. A loss is reported without that wait. */
-    private void release(HeldClaim claim, Request request) {
+    private void release(HeldClaim claim, Request request, long gracePeriod) {
         LeaseEffect released = new LeaseEffect.Released(request.id());
         if (outlastsRelease) { // a stopping node cannot wait for its cancelled work, so the others do
-            table.holdFor(key, lastToken, claim.terms.gracePeriod());
+            table.holdFor(key, lastToken, gracePeriod);
             agenda.emit(released);
             return;
         }

@@ -90,13 +90,13 @@ public final class LeaseCore {
                 .add(request);
     }
 
-    /** Ends a request in any state. */
-    public void release(Request request) {
+    /** Ends a request in any state. After an {@link #abort}, rivals respect its claim for the grace period. */
+    public void release(Request request, long gracePeriod) {
         LeaseContender contender = contenders.get(request.name());
         if (contender == null) {
             agenda.emit(new LeaseEffect.Released(request.id()));
         } else {
-            contender.remove(request);
+            contender.remove(request, gracePeriod);
         }
     }
 

@@ -2,12 +2,8 @@ package dev.grapevine.protocol.leases;
 
 import dev.grapevine.protocol.step.Time;
 
-/**
- * The rule and the timing of a lease. All times are in nanoseconds.
- *
- * @param gracePeriod how long other members respect the claim of work that a shutdown has cancelled
- */
-public record LeaseTerms(Quorum rule, long leaseTime, long gracePeriod) {
+/** The rule and the timing of a lease. All times are in nanoseconds. */
+public record LeaseTerms(Quorum rule, long leaseTime) {
 
     /** The members that must confirm, including this one. */
     public enum Quorum {

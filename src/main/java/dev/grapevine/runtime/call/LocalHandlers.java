@@ -235,12 +235,12 @@ final class LocalHandlers {
             this.spans = spans;
         }
 
-        /** Runs a task on a thread of this handler, after the current step. */
         /** Yields twice: to the pending turn, and to the socket writes which that schedules. */
         private void flushAfterTurn() {
             gateway.schedule(() -> gateway.schedule(flush, Duration.ZERO), Duration.ZERO);
         }
 
+        /** Runs a task on a thread of this handler, after the current step. */
         void run(Runnable task) {
             dispatcher.add(task);
             gateway.afterStep(flush);

@@ -2,9 +2,12 @@ package dev.grapevine.runtime.lease;
 
 import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.replicated.Replicas;
+import java.util.concurrent.TimeoutException;
 
-/** Describes the failure of a map operation in the terms of leases. */
+/** Interprets failures in the terms of leases. */
 final class Failures {
+
+    private static final int MAX_CAUSES = 16;
 
     private Failures() {}
 
@@ -23,5 +26,13 @@ final class Failures {
             return counts + ". " + node.explainNoMajority();
         }
         return areEnough ? counts + ". A member may still be syncing, or have a slow disk" : counts;
+    }
+
+    static boolean isTimeout(Throwable error) {
+        Throwable cause = error;
+        for (int depth = 0; depth < MAX_CAUSES && cause != null && !(cause instanceof TimeoutException); depth++) {
+            cause = cause.getCause();
+        }
+        return cause instanceof TimeoutException;
     }
 }

@@ -127,7 +127,7 @@ final class LeaseLoop {
             if (input == null) {
                 request.markReleased();
             } else {
-                core.release(input);
+                core.release(input, Math.max(request.options.gracePeriod().toNanos(), request.remainingDelay()));
             }
         });
     }

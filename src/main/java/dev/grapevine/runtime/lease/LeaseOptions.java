@@ -50,9 +50,6 @@ record LeaseOptions(
     }
 
     LeaseTerms terms() {
-        return new LeaseTerms(
-                rule.needsExpected() ? Quorum.MAJORITY : Quorum.ALL,
-                leaseTime.toNanos(),
-                Math.max(gracePeriod().toNanos(), releaseDelay.toNanos()));
+        return new LeaseTerms(rule.needsExpected() ? Quorum.MAJORITY : Quorum.ALL, leaseTime.toNanos());
     }
 }

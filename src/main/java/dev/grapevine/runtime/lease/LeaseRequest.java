@@ -35,7 +35,9 @@ final class LeaseRequest implements Lease {
 
     private volatile long token;
     private volatile boolean isCancelled;
+    private volatile boolean hasEnded;
     private volatile boolean isInvalidated;
+    private volatile @Nullable Long delayedUntil;
     private Supplier<@Nullable Throwable> renewalFailure = () -> null;
     private @Nullable LeaseLostException loss;
 
@@ -63,7 +65,7 @@ final class LeaseRequest implements Lease {
 
     @Override
     public boolean isValid() {
-        return !isCancelled && isHeld();
+        return !isCancelled && !isFinished() && isHeld();
     }
 
     @Override
@@ -74,6 +76,26 @@ final class LeaseRequest implements Lease {
     /** Tells work that polls its lease to end. The lease is held until it has. */
     void cancel() {
         isCancelled = true;
+    }
+
+    /** Records that the caller waits no longer. */
+    void end() {
+        hasEnded = true;
+    }
+
+    boolean isFinished() {
+        return hasEnded && branches.isEmpty();
+    }
+
+    Duration startReleaseDelay() {
+        delayedUntil = node.now().nanos() + options.releaseDelay().toNanos();
+        return options.releaseDelay();
+    }
+
+    /** Returns the nanoseconds until the release delay ends. */
+    long remainingDelay() {
+        Long until = delayedUntil;
+        return until == null ? 0 : until - node.now().nanos();
     }
 
     boolean isHeld() {

@@ -226,12 +226,15 @@ public final class LeaseRuntime {
         return unfinished() == 0;
     }
 
-    /** A member that is alone has no successor to keep out. Its own callers count for as long as they wait. */
+    /** A member that is alone has no successor to keep out, and the others can wait for a long release delay. */
     private int unfinished() {
-        return isAlone()
-                ? (int) new ArrayList<>(requests)
-                        .stream().filter(leased -> !leased.isLingering()).count()
-                : requests.size();
+        boolean isAlone = isAlone();
+        List<LeasedWork> open = new ArrayList<>(requests);
+        open.removeIf(leased -> leased.isLingering()
+                && (isAlone
+                        || leased.lease().remainingDelay()
+                                > leased.lease().options.gracePeriod().toNanos()));
+        return open.size();
     }
 
     private boolean isAlone() {

@@ -9,7 +9,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -34,7 +33,6 @@ final class LeasedWork {
     static final String LOCAL_CAUSES =
             ". Likely causes are a concurrent call, or that this one is nested in the holder's work: leases are not reentrant";
 
-    private static final int MAX_CAUSES = 16;
     private static final Duration NESTED_LEADER_WAIT = Duration.ofSeconds(20);
 
     /** The work that this thread is subscribing to, since {@code block()} passes on no context. */
@@ -56,7 +54,6 @@ final class LeasedWork {
     private final Sinks.Empty<Void> settled = Sinks.empty();
     private @Nullable Thread subscribing;
     private boolean hasStarted;
-    private boolean hasEnded;
     private volatile @Nullable Disposable running;
     private volatile boolean isCancelled;
 
@@ -168,8 +165,10 @@ final class LeasedWork {
     /** Ends the work, for which nobody waits any longer. Leaders and tasks are cancelled to stop them, so immediately. */
     void end() {
         synchronized (this) {
-            lease.cancel();
-            hasEnded = true;
+            lease.end();
+            if (running != null) {
+                lease.cancel();
+            }
         }
         LeasedWork outer = enclosing;
         if (outer != null) {
@@ -227,7 +226,7 @@ final class LeasedWork {
     /** A node that cannot wait any longer leaves a claim that lasts for the grace period. */
     private void settleAfter(Mono<Void> end) {
         end.or(gracePeriod())
-                .and(delay(lease.options.releaseDelay()))
+                .and(delay(lease.startReleaseDelay()))
                 .or(runtime.aborted())
                 .doOnSuccess(none -> lease.branches.cancel())
                 .subscribe(null, null, settled::tryEmitEmpty);
@@ -251,7 +250,7 @@ final class LeasedWork {
 
     /** Returns whether nothing is known to run any longer, so that the lease is only kept as a precaution. */
     synchronized boolean isLingering() {
-        return hasStarted && hasEnded && running == null && subscribing == null && lease.branches.isEmpty();
+        return hasStarted && running == null && subscribing == null && lease.isFinished();
     }
 
     void released() {
@@ -272,14 +271,6 @@ final class LeasedWork {
         } else {
             nested.remove(work);
         }
-    }
-
-    private static boolean isTimeout(Throwable error) {
-        Throwable cause = error;
-        for (int depth = 0; depth < MAX_CAUSES && cause != null && !(cause instanceof TimeoutException); depth++) {
-            cause = cause.getCause();
-        }
-        return cause instanceof TimeoutException;
     }
 
     /** Passes on the caller's demand, but not its cancellation. */
@@ -317,7 +308,7 @@ final class LeasedWork {
         @Override
         protected void hookOnError(Throwable error) {
             terminate(
-                    () -> settleAfter(isTimeout(error) ? Mono.never() : lease.branches.drain()),
+                    () -> settleAfter(Failures.isTimeout(error) ? Mono.never() : lease.branches.drain()),
                     () -> sink.error(error));
         }
 

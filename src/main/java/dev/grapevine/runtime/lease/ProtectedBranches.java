@@ -25,6 +25,9 @@ final class ProtectedBranches {
     private final Sinks.Empty<Void> drained = Sinks.empty();
     private boolean isDraining;
 
+    /** A branch that has timed out has cancelled a call of its own, whose end nobody reports. */
+    private volatile boolean hasTimedOut;
+
     ProtectedBranches(LeaseName id) {
         this.id = id;
     }
@@ -41,10 +44,10 @@ final class ProtectedBranches {
         });
     }
 
-    /** Completes when no branch runs, and refuses new ones from then on. */
+    /** Refuses new branches once none runs, and completes then, unless one has timed out. */
     synchronized Mono<Void> drain() {
         isDraining = true;
-        return running.isEmpty() ? Mono.empty() : drained.asMono();
+        return running.isEmpty() && !hasTimedOut ? Mono.empty() : drained.asMono();
     }
 
     /** Cancels the running branches, and refuses new ones. */
@@ -74,7 +77,7 @@ final class ProtectedBranches {
         synchronized (this) {
             isDrained = running.remove(branch) && isDraining && running.isEmpty();
         }
-        if (isDrained) {
+        if (isDrained && !hasTimedOut) {
             drained.tryEmitEmpty();
         }
     }
@@ -108,6 +111,9 @@ final class ProtectedBranches {
 
         @Override
         protected void hookOnError(Throwable error) {
+            if (Failures.isTimeout(error)) {
+                hasTimedOut = true;
+            }
             remove(this);
             fail(error);
         }

@@ -97,7 +97,13 @@ final class ServletEvictionFilter extends OncePerRequestFilter {
         @Override
         public PrintWriter getWriter() throws IOException {
             awaitBeforeCommit();
-            return super.getWriter();
+            return new PrintWriter(super.getWriter()) {
+                @Override
+                public void close() {
+                    evictions.await();
+                    super.close();
+                }
+            };
         }
 
         @Override

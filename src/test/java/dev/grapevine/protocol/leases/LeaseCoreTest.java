@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 @NullMarked
 class LeaseCoreTest {
 
-    private static final LeaseTerms MAJORITY = new LeaseTerms(Quorum.MAJORITY, SECONDS.toNanos(10), SECONDS.toNanos(5));
-    private static final LeaseTerms ALL = new LeaseTerms(Quorum.ALL, SECONDS.toNanos(10), SECONDS.toNanos(5));
+    private static final LeaseTerms MAJORITY = new LeaseTerms(Quorum.MAJORITY, SECONDS.toNanos(10));
+    private static final LeaseTerms ALL = new LeaseTerms(Quorum.ALL, SECONDS.toNanos(10));
     private static final long EXPIRY = MILLISECONDS.toNanos(9_500);
     private static final ClaimKey OWN = new ClaimKey("a/", "self");
     private static final ClaimKey RIVAL = new ClaimKey("a/", "rival");
@@ -84,7 +84,7 @@ class LeaseCoreTest {
         assertThat(step(0, () -> core.acquire(request(1))))
                 .containsExactly(write(OWN, State.CLAIMED, 64, 1, 0), call(1, true));
         assertThat(confirm(1, 1)).containsExactly(new Granted(1, 1, at(0)));
-        assertThat(step(2, () -> core.release(request(1))))
+        assertThat(step(2, () -> core.release(request(1), 0)))
                 .containsExactly(write(OWN, State.RELEASED, 1, 2, 0), new Released(1));
         assertThat(observe(5_000)).isEmpty();
     }
@@ -93,7 +93,7 @@ class LeaseCoreTest {
     void theReleaseOfALockThatWasMarkedAsHeldIsConfirmed() {
         hold(MAJORITY);
 
-        assertThat(step(20, () -> core.release(request(1))))
+        assertThat(step(20, () -> core.release(request(1), 0)))
                 .containsExactly(write(OWN, State.RELEASED, 1, 3, 0), call(2, false));
         assertThat(confirm(21, 2)).containsExactly(new Released(1));
     }
@@ -101,7 +101,7 @@ class LeaseCoreTest {
     @Test
     void anUnconfirmedReleaseEndsOnceAfterASecond() {
         hold(MAJORITY);
-        step(100, () -> core.release(request(1)));
+        step(100, () -> core.release(request(1), 0));
 
         assertThat(observe(1_100)).containsExactly(new Released(1));
         assertThat(confirm(1_200, 2)).isEmpty();
@@ -144,10 +144,10 @@ class LeaseCoreTest {
 
         for (long id = 1; id < 64; id++) {
             Request holder = request(id);
-            assertThat(step(2, () -> core.release(holder)))
+            assertThat(step(2, () -> core.release(holder, 0)))
                     .containsExactly(new Granted(id + 1, id + 1, at(0)), new Released(id));
         }
-        assertThat(step(2, () -> core.release(request(64))))
+        assertThat(step(2, () -> core.release(request(64), 0)))
                 .containsExactly(write(OWN, State.WAITING, 64, 2, 2), new Released(64));
     }
 

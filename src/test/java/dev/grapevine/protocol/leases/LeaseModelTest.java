@@ -55,8 +55,7 @@ class LeaseModelTest {
             random.setSeed(seed);
             nodes.clear();
             latest.clear();
-            LeaseTerms terms = new LeaseTerms(
-                    seed % 2 == 0 ? Quorum.ALL : Quorum.MAJORITY, SECONDS.toNanos(10), SECONDS.toNanos(5));
+            LeaseTerms terms = new LeaseTerms(seed % 2 == 0 ? Quorum.ALL : Quorum.MAJORITY, SECONDS.toNanos(10));
             for (int i = 0; i < 2 + seed / 2 % 4; i++) {
                 nodes.add(new Node("node-" + i, terms));
             }
@@ -114,7 +113,7 @@ class LeaseModelTest {
                 if (random.nextInt(isBrief ? 2 : 400) == 0) {
                     requests.remove(request.id());
                     leases.remove(request.id());
-                    core.release(request);
+                    core.release(request, 0);
                 }
             }
             int choice = random.nextInt(1_000);

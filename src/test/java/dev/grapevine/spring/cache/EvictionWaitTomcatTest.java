@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.io.Writer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
@@ -31,6 +33,11 @@ class EvictionWaitTomcatTest extends EvictionWaitTest {
     @Test
     void aRequestThatCompletesWithoutADispatchWaits() throws Exception {
         assertThat(endsEarly(request(HttpMethod.POST, "/completed"), 300)).isFalse();
+    }
+
+    @Test
+    void aResponseThatClosesItsWriterWaits() throws Exception {
+        assertThat(endsEarly(request(HttpMethod.POST, "/writer"), 300)).isFalse();
     }
 
     @Test
@@ -76,6 +83,12 @@ class EvictionWaitTomcatTest extends EvictionWaitTest {
                 caches.resetCaches();
                 async.complete();
             });
+        }
+
+        @PostMapping("/writer")
+        void writer(Writer body) throws IOException {
+            caches.resetCaches();
+            body.close();
         }
 
         @GetMapping("/read")
