@@ -810,6 +810,7 @@
               <includes>**/lease/*Test.java,**/cache/*Test.java,**/queue/*Test.java,**/spring/handler/*Test.java,**/UpdateIsolationTest.java</includes>
               <excludes>${grapevine.special-tests}</excludes>
               <reportNameSuffix>instrumented</reportNameSuffix>
+              <additionalClasspathElements>${project.basedir}/src/test/resources/instrumented</additionalClasspathElements>
               <additionalClasspathDependencies>
                 <additionalClasspathDependency>
                   <groupId>io.opentelemetry.javaagent</groupId>
