@@ -92,6 +92,7 @@ class DeploymentProcessTest {
     }
 
     @Test
+    @Tag("full")
     void jobsWritesRequestsPagesAndLeasesSurviveADeployAndAKill() throws Exception {
         deploy(INSTANCES, Method.ENQUEUE);
 
