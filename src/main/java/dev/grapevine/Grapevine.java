@@ -90,6 +90,21 @@ public interface Grapevine extends AutoCloseable {
      * of TLS, an admission rule or its version) waits indefinitely, unless {@code AntiEntropySettings.readyWhenRefused}
      * is set; {@link InitialSync#refusals()} reports the reason.
      *
+     * <p>The first node of a cluster also waits until each seed name has a second result that is not from the JDK's DNS
+     * cache. That takes 10 s for a name that does not resolve, and 30 s for a case-sensitive source such as
+     * {@code jdk.net.hosts.file}. An unreadable seed registry suspends {@code readyTimeout}.
+     *
+     * <p>Only outgoing dials count as refusals, and a seed of another cluster counts as unreachable. A refused node
+     * still becomes ready if it links to a ready peer.
+     *
+     * <p>With storage and {@code expectedMembers}, a node with a new or restored directory must sync with one of these:
+     *
+     * <ul>
+     *   <li>the last member that ran;
+     *   <li>a majority of the voters;
+     *   <li>enough members to make up {@code expectedMembers}, and every member that stopped after them.
+     * </ul>
+     *
      * @return a {@code Mono} that completes after the initial sync, when no peer is found within
      *     {@code AntiEntropySettings.readyGracePeriod} (5 s), or after {@code readyTimeout} (2 min); see
      *     {@link #initialSync()}. It never completes before {@link #join()}, and fails with
@@ -351,6 +366,22 @@ public interface Grapevine extends AutoCloseable {
      * and <b>only if they have stopped</b>: behind a partition they could keep a majority of their own. Members that are
      * still listed in {@link #members()} are not affected, and a majority remains one of at least the expected members.
      *
+     * <p>Without this call, the majority returns when as many members run as before. It is also lost in these cases:
+     *
+     * <ul>
+     *   <li>Fewer than half are killed, but others leave within seconds, until the killed members are half.
+     *   <li>One of three is lost. Another restarts without a complete directory, after a crash or before the first is
+     *       retired. The majority returns with a third member.
+     *   <li>One of three returns from a partition in which it was replaced, and another is killed before the two have
+     *       synced. Three members must run besides the one that returned.
+     *   <li>With storage, half are lost, and a replacement restarts before it votes. The cluster must regain its size
+     *       without that replacement.
+     *   <li>With storage, all members stop one by one, and only those that stopped first return. The members with the
+     *       newer state must return too.
+     *   <li>Only a majority returns from a power cut under the default sync policy. It waits up to an hour for the
+     *       rest.
+     * </ul>
+     *
      * @return the number of members retired, emitted once this node is ready
      */
     default Mono<Integer> retireAbsentMembers() {
@@ -368,6 +399,10 @@ public interface Grapevine extends AutoCloseable {
      *
      * <p>The backup is this member's state at one instant, and includes every write that completed on it before the
      * subscription. The node keeps running meanwhile. The directory appears only once it is complete and on disk.
+     *
+     * <p>A process that is killed during a backup leaves only a directory whose name ends in {@code .tmp}. A new member
+     * may start from a backup, to shorten its initial sync. A member with a fixed id may be superseded if it is
+     * restored while its clock is behind.
      *
      * @param directory must not exist or lie within a storage directory; its parents are created if necessary
      * @return a {@code Mono} that completes when the backup is on disk. It fails with a {@link
@@ -403,7 +438,12 @@ public interface Grapevine extends AutoCloseable {
      * received, so an answer never precedes its question.
      *
      * <p>All members must open the topic as causal. A causal topic supports neither critical messages nor
-     * {@linkplain Topic#from replay of retained messages}. See {@code docs/reference/topics.md#causal-topics} for the cost.
+     * {@linkplain Topic#from replay of retained messages}.
+     *
+     * <p>Each message carries about 20 bytes of vector clock for each publisher from which this node has received since
+     * its previous message. The maximum message size is 1 KiB lower. A message waits 30 s for a missing dependency, or
+     * up to 120 s while dependencies keep arriving. It does not wait for a dependency that became a gap or predates
+     * this member.
      *
      * @param name the topic name, 1 to 128 characters
      * @param codec the codec for the values

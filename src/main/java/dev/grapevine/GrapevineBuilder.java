@@ -165,6 +165,18 @@ public final class GrapevineBuilder {
      * runs on this machine. The node then listens on a free loopback port, and ignores {@link #bind},
      * {@link #advertise}, {@link #seedProvider} and {@link #seedRegistry}.
      *
+     * <p>A seed that starts late is found within 2 s, or within {@code handshakeTimeout} if its host was silent.
+     *
+     * <p>Two deployments with the same cluster name refuse each other, but merge in these cases:
+     *
+     * <ul>
+     *   <li>One lists an address of the other as a literal seed.
+     *   <li>A name or provider keeps listing an address of the other for 3 minutes.
+     *   <li>A starting node has an outdated address of the other, and finds no ready member of its own within a second.
+     *   <li>One has a member without seeds, at an address that the other's seeds list.
+     *   <li>A custom transport omits {@code Handshake.extension}.
+     * </ul>
+     *
      * @param addresses at most {@value #MAX_SEEDS} addresses, each {@code host:port}, {@code host} for port
      *     {@value #DEFAULT_PORT}, or {@code srv:name} for DNS SRV records
      * @return this builder
@@ -273,6 +285,9 @@ public final class GrapevineBuilder {
     /**
      * Sets the member's id. By default each {@link #build()} generates a random one.
      *
+     * <p>If two processes share an id, the higher epoch stays, or the lower address if the epochs are equal. The other
+     * process is superseded.
+     *
      * @param memberId an id that no other process uses at the same time
      * @return this builder
      */
@@ -323,6 +338,9 @@ public final class GrapevineBuilder {
      * maximum heap.
      *
      * <p>When the budget is exhausted, the subscriber that is furthest behind loses its oldest messages.
+     *
+     * <p>Subscribers are ranked by their pending bytes times the time since they last consumed, so a stuck subscriber
+     * loses first. A message counts once for all subscribers: its encoded size plus 64 bytes, and 192 bytes per batch.
      *
      * @param bytes at least {@link #MIN_BACKLOG_BYTES}
      * @return this builder
@@ -401,6 +419,10 @@ public final class GrapevineBuilder {
      * holds the last copy of the cluster's data and has no storage. It counts from the loss of a member, and applies to
      * the jobs that this node has submitted or adopted. After a single shutdown, a job waits at most 5 minutes.
      *
+     * <p>Other jobs continue, except later jobs of the same key. Among short jobs, this protection can miss a job that
+     * ends its process within milliseconds, or within 400 ms while several bulks share its worker. Storage protects the
+     * data in any case.
+     *
      * @param timeout zero, which turns the wait off, or more; default 12 minutes
      * @return this builder
      */
@@ -417,7 +439,20 @@ public final class GrapevineBuilder {
      * members. By default it is held only in memory.
      *
      * <p>{@link Grapevine#bind()} loads all data types except presence, and fails with a
-     * {@link dev.grapevine.storage.StorageException} if the directory cannot be used. Messages and jobs are not stored.
+     * {@link dev.grapevine.storage.StorageException} if the directory cannot be used. Enqueued jobs are stored too.
+     * Messages and the jobs of {@code send} are not.
+     *
+     * <p>Only their owner can read the files. If the directory is group-writable and has the setgid bit, as with a
+     * Kubernetes {@code fsGroup}, the group can read and write them too. Other files, such as {@code lost+found}, are
+     * ignored. On Windows, leave {@code grapevine.lock} out of a copy of a running node's directory.
+     *
+     * <p>A restarted member votes without a sync only if its directory is complete. That requires a graceful stop with
+     * a working disk, or {@link SyncPolicy#ALWAYS}. A copied or damaged directory is never complete, and neither is one
+     * on Windows or on a file system without stable inode numbers.
+     *
+     * <p>Until the members of its previous run return, a restarted member hides expired entries but keeps them, because
+     * those members may have touched them. A majority keeps them for one more time to live. A minority keeps them for a
+     * week of running time, or while those members are voters.
      *
      * @param directory a directory that no other node uses; created if it does not exist
      * @return this builder

@@ -28,6 +28,9 @@ import java.util.TreeMap;
 /**
  * The command that verifies a storage directory or a backup, and lists its stores: {@code java -jar grapevine.jar
  * <directory>}. It needs no other jar, changes nothing, and does not disturb a node that is using the directory.
+ *
+ * <p>{@code BYTES} counts keys and values. {@code ENTRIES} includes expired entries that are still stored. Stores of
+ * the type {@code internal} are the library's own, such as the enqueued jobs in {@code grapevine.jobs}.
  */
 public final class StorageInspector {
 

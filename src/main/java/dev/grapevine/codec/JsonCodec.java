@@ -28,6 +28,12 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * <p>Maps and sets are written in iteration order, except {@linkplain #forKeys() in keys}.
  *
+ * <p>A missing constructor argument that is marked as required with {@code JsonProperty} fails the decoding. The codec
+ * overrides {@code FAIL_ON_NULL_FOR_PRIMITIVES}, without changing the application's mapper.
+ *
+ * <p>In a key type, declare a set as {@code Set}: in a {@code Collection} or {@code Object} field, it decodes as a
+ * list. Adding or removing a field of a key type changes the keys.
+ *
  * @param <T> the value type
  */
 public final class JsonCodec<T> implements Codec<T> {

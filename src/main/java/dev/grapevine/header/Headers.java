@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Names are case-sensitive and not empty, and each has one value. Names and values may contain any Unicode text.
  * Together they take at most {@value #MAX_BYTES} bytes: their length in UTF-8, plus 4 bytes per pair.
+ *
+ * <p>Headers count towards the retention window and all buffers, with 64 extra bytes per message. They do not count
+ * towards {@code maxPayloadBytes}.
  */
 public final class Headers {
 

@@ -5,6 +5,8 @@ import java.time.Instant;
 /**
  * The local node's view of whether it is in the majority of the cluster.
  *
+ * <p>Members that do not vote yet count as present.
+ *
  * @param present the number of members that are present and not suspected, including this one; 0 before the join
  * @param expected the expected number of members
  * @param isMajority whether more than half of the cluster is present: of the expected members, or of those that

@@ -39,6 +39,10 @@ public final class JobOptions {
      * queue, enqueuing another one succeeds and changes nothing. A dead letter with this id is replaced, and so is a job
      * whose own handler enqueues its id.
      *
+     * <p>A handler should enqueue its own id last, because the replaced job is not retried. The new job is added even
+     * if the old one was cancelled while it ran. If two members enqueue one id concurrently, either job or both may
+     * run.
+     *
      * @param id 1 to {@value #MAX_ID_LENGTH} characters
      * @return the modified copy
      * @throws IllegalArgumentException if the id is blank or too long, or has an unpaired surrogate

@@ -74,6 +74,21 @@ public final class QueueOptions<T> {
      * succeeded or become a dead letter. Enqueued jobs are ordered in the whole cluster, by the {@code toString()} of
      * their keys, and a delayed one has the place of its due time. Jobs that are sent are ordered per sender.
      *
+     * <p>A job precedes another if its {@code enqueue} completed before the other's began, by a few milliseconds if the
+     * members differ. A dead letter has the place of its {@code retry}. A keyed job starts once a majority of the
+     * present members knows of it. Jobs of a key can overlap or run out of order in these cases:
+     *
+     * <ul>
+     *   <li>A live member is declared dead.
+     *   <li>No majority answers for a minute. A member that is leaving, or cannot link to a majority, waits only 3 s.
+     *   <li>A job's worker has no link or relay for 10 s, or acknowledges nothing for a minute.
+     *   <li>A job was enqueued behind a bad link, and has not reached the others yet.
+     *   <li>A handler ignores its timeout.
+     *   <li>One job was sent and the other enqueued.
+     * </ul>
+     *
+     * <p>To detect a sent job that is out of order, store the highest {@link Job#sequence()} per key and sender.
+     *
      * @param key returns an immutable key with value equality, such as a string or a number, or null for a job that
      *     needs no order
      * @return the modified copy
@@ -153,6 +168,9 @@ public final class QueueOptions<T> {
      * Returns a copy with the limit for the enqueued jobs and dead letters of the queue in the whole cluster. Each counts
      * the heap that it takes on a member. All queues together are also limited to a quarter of the maximum heap.
      *
+     * <p>One queue may take 90 % of that quarter. So that a full queue can drain, jobs that a handler enqueues may
+     * exceed these limits by a fifth, and the state budget by 5 %.
+     *
      * @param capacityBytes at least 1; default 256 MiB
      * @return the modified copy
      * @throws IllegalArgumentException if the limit is out of range
@@ -165,6 +183,8 @@ public final class QueueOptions<T> {
 
     /**
      * Returns a copy with the time for which the dead letter of an enqueued job is stored.
+     *
+     * <p>The member whose clock is furthest ahead determines when the time has passed.
      *
      * @param retention zero or more; default 14 days
      * @return the modified copy

@@ -48,6 +48,16 @@ public interface WorkQueue<T> {
     /**
      * Makes this member a worker, from the subscription until it is drained or the node leaves.
      *
+     * <p>A retry waits up to a minute for a different worker. If a worker is lost, the loss counts against the oldest
+     * jobs that it had from each sender, up to its concurrency (256 if that is unknown). After two crashes, these jobs
+     * wait 30 s and run 16 at a time. After three they run singly, and after four a job is a dead letter.
+     *
+     * <p>A job can also cause a shutdown, through {@code System.exit} or a failed liveness probe. It therefore backs
+     * off, from 30 s up to an hour, once four generations of members have interrupted it within 15 minutes of its due
+     * time. A deploy is one generation. After about a day, the job is a dead letter.
+     *
+     * <p>With {@code expectedMembers}, a partitioned minority takes over no jobs for 5 minutes.
+     *
      * @param concurrency the number of jobs to run at the same time, from all senders together; 1 to
      *     {@value Serving#MAX_CONCURRENCY}
      * @param handler runs a job, which is done when the returned publisher completes and is retried if it fails. It is
@@ -65,6 +75,10 @@ public interface WorkQueue<T> {
      * {@linkplain #deadJobs() dead letter}. A node that is starting first waits until it is ready.
      *
      * <p>Cancelling the subscription does not withdraw the job; {@link #cancel} does.
+     *
+     * <p>With storage, the call waits until the job is in the log, and fails if that takes a minute. If this member's
+     * disk has failed, another member must log the job within 3 to 6 s. Otherwise the call fails, and later jobs are
+     * refused until a disk works again. Under the sync policy {@code ALWAYS}, this member's own disk must work.
      *
      * @param job the job
      * @return a {@code Mono} that emits the job's id once a second member has the job, or this one if it is alone. It
@@ -192,6 +206,8 @@ public interface WorkQueue<T> {
      *
      * <p>Cancelling withdraws a job that is waiting. A job that a worker has received finishes, but is not retried.
      *
+     * <p>A job can have up to {@code maxPayloadBytes}. A stopping node waits for its jobs if the queue has a worker.
+     *
      * @param job the job
      * @return a {@code Mono} that completes when a worker has finished the job, or fails with
      *     {@link DeadLetterException} when it is given up. It fails immediately with {@link BacklogFullException} if
@@ -215,6 +231,8 @@ public interface WorkQueue<T> {
      *
      * <p>If the source fails or the node stops, the error follows once the jobs already taken have ended. Cancelling
      * cancels each job as for {@link #send}.
+     *
+     * <p>The call pauses at half of the backlog limit, or at 8,192 unfinished jobs of its own.
      *
      * @param jobs the source
      * @return the jobs that were given up or could not be encoded; completes when all jobs have ended

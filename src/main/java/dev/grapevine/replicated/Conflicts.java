@@ -9,6 +9,12 @@ import org.jspecify.annotations.Nullable;
  * <p>The map retains all concurrent values (siblings) until a write that has observed them replaces them. The policy
  * only affects reads on this member.
  *
+ * <p>With a time to live, a key expires with its latest value under {@link #latest}. An older, concurrent value does
+ * not return, provided that a member with the map open held both writes. Under the other policies, each value expires
+ * separately.
+ *
+ * <p>A merge skips values that cannot be decoded. With strict reads, such a value makes the result unreadable.
+ *
  * @param <V> type of the values
  */
 public final class Conflicts<V> {

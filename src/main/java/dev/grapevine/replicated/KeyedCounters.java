@@ -11,6 +11,9 @@ import reactor.core.publisher.Mono;
  * extend. When the window ends, the key counts from zero again and its memory is freed. Concurrent additions on
  * different members all count.
  *
+ * <p>Clock skew shifts the end of a window. Additions from a member whose clock is more than a minute ahead may be
+ * ignored.
+ *
  * <p>Applications should not implement this interface: later releases may add methods to it.
  *
  * @param <K> type of the keys

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A subscription starts with one change per existing key.
  *
+ * <p>If a removal arrives by state transfer, its writer is the peer that sent the state.
+ *
  * @param key the key
  * @param value the value, or null if the key was removed
  * @param writer the member that wrote or removed the key

@@ -61,6 +61,16 @@ public record MapOptions<V>(
     /**
      * Returns a copy with the given time to live.
      *
+     * <p>Reads never return an expired entry. {@code size()} and {@code changes()} follow within 50 ms, or about 4 s if
+     * a million entries expire together.
+     *
+     * <p>If a deploy adds a TTL, existing entries expire one TTL after the deploy, or after a later write or touch.
+     * Only members in a majority remove such entries, up to a minute late. Touching such an entry emits no change.
+     *
+     * <p>A restart can delay their removal, because the time of the deploy is not stored. The member estimates it from
+     * the entry that expires next, whose writer may have had a wrong clock. It therefore first waits for one TTL or one
+     * hour, whichever is shorter.
+     *
      * @param timeToLive see {@link #timeToLive()}
      * @return the modified copy
      */

@@ -11,6 +11,9 @@ import reactor.core.publisher.Mono;
  * <p>Each entry belongs to the member that added it. It disappears when that member leaves or fails, and reappears if
  * the member was only partitioned and returns.
  *
+ * <p>A member always sees its own entries. A partitioned minority never removes the majority's entries. If the minority
+ * restarts during a partition of over an hour, this guarantee needs {@code expectedMembers}.
+ *
  * <p>Applications should not implement this interface: later releases may add methods to it.
  *
  * @param <K> type of the keys; several members may add the same key

@@ -28,6 +28,15 @@ public interface ReplicatedCounter extends Replicated {
      *
      * <p>Concurrent additions by other members still count. Concurrent resets have the effect of one.
      *
+     * <p>A counter has one part for each start of a member that added to it. Other members see a reset in one step if
+     * the changed parts fit in {@code maxEntryBytes}, about 10,000 by default. Otherwise they see intermediate values,
+     * and a crash can leave the reset incomplete.
+     *
+     * <p>A counter that stays at zero is freed within a minute, or within an hour if the resetting member is gone. The
+     * part of a killed member is kept longer, because that member may only be partitioned: for at least an hour, and
+     * until {@code maxStores} later such counters are that old. If the member then returns with an addition that no
+     * other has seen, its additions from before the reset count again.
+     *
      * @return a {@code Mono} that resets on subscription; it completes and fails like {@link ReplicatedMap#put(Object,
      *     Object)}
      */

@@ -149,6 +149,9 @@ public interface ReplicatedMap<K, V> extends Replicated {
     /**
      * Restarts an entry's time to live, using the entry's own duration. A concurrent removal or write of the key wins.
      *
+     * <p>A touch emits a change, and stores a second copy of the value. If it does not reach a majority in time, the
+     * entry can still expire.
+     *
      * @param key the key
      * @return a {@code Mono} that extends the entry on subscription, once the node is bound, and emits whether this
      *     member had the entry. It fails like {@link #put(Object, Object, Duration)}
@@ -159,6 +162,9 @@ public interface ReplicatedMap<K, V> extends Replicated {
 
     /**
      * Writes several keys, each like {@link #put(Object, Object)}.
+     *
+     * <p>The entries are written in order, but not atomically. If the call is cancelled or the node stops, the entries
+     * that were already applied stay written.
      *
      * @param entries the keys and values
      * @return a {@code Mono} that writes on subscription and completes when all entries are written. It fails with the
@@ -190,6 +196,13 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * Without a time to live it writes nothing, unless it resolves concurrent values.
      *
      * <p>On a joining node, the call waits for the initial sync, like {@link #remove(Object)}.
+     *
+     * <p>Keep the function shorter than the time between other members' writes of the key. The calling thread's later
+     * writes of the key wait for the update. Per map, up to 1,048,576 calls and 64 MiB can wait in this way.
+     *
+     * <p>Do not nest writes in the function. Two functions that wait for each other's keys fail. If a function starts
+     * an update of its own key and waits for any future or latch, the failure takes 20 s. Nested calls that other
+     * threads create are not detected, and can make the key's updates repeat or hang.
      *
      * @param key the key
      * @param change receives the current value, or null, and returns the new value, or null to remove the key. It is
@@ -283,6 +296,9 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * until it has caught up, or for 3 s, and neither is one whose link is not
      * {@linkplain dev.grapevine.membership.LinkState#HEALTHY healthy}. In partial-view mode, the members are dialled
      * first. To fail instead, use {@link #put(Object, Object, Replicas, Duration)}.
+     *
+     * <p>A write before the bind does not wait. A member with the sync policy {@code ALWAYS} answers when the write is
+     * on its disk.
      *
      * @return a view of the same map, which keeps the other options of this one
      */

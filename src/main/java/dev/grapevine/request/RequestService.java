@@ -50,6 +50,13 @@ public interface RequestService<Q, R> {
     /**
      * Makes this member a responder, from the subscription until it is drained or the node leaves.
      *
+     * <p>Waiting requests start in the order of arrival. After 50 ms, those without a key or member move to a responder
+     * with spare capacity. Once waiting requests are cancelled or time out, the newest start first, because their
+     * callers still wait. A caller's requests also wait while 8 MiB of replies to it are unsent.
+     *
+     * <p>A cancelled handler counts towards the concurrency until it releases its thread. A node can have 4,096
+     * handlers, which can block 8,192 threads in total.
+     *
      * @param concurrency the number of requests to handle at the same time, 1 to {@value Serving#MAX_CONCURRENCY};
      *     further requests wait
      * @param handler returns the replies to a request. It is called on a handler thread, which it may block (up to
@@ -64,6 +71,12 @@ public interface RequestService<Q, R> {
     /**
      * Sends a request to one responder: by default the least busy one, which may be this member.
      *
+     * <p>The least busy responder has the fewest open calls from this member, relative to its concurrency. Recent
+     * failures count as open calls, so a responder that fails fast does not attract the load.
+     *
+     * <p>If no member serves the name, the call fails immediately. Only a node that has just started first waits for
+     * its peers. A stopping node accepts calls only while its handlers and subscribers are finishing their work.
+     *
      * @param value the request
      * @return a {@code Mono} that emits the handler's first reply, completes empty if there is none, or fails with a
      *     {@link RequestException}. The default timeout is 10 s
@@ -73,6 +86,8 @@ public interface RequestService<Q, R> {
     /**
      * Sends a request to one responder and streams its replies. The first demand starts the call, and demand and
      * cancellation reach the handler.
+     *
+     * <p>A stream prefetches 16 replies at first, and later up to 1,024 replies or about 4 MiB.
      *
      * @param value the request
      * @return the replies in order, possibly ending with a {@link RequestException}. Unless a

@@ -33,6 +33,9 @@ import reactor.core.scheduler.Scheduler;
  * <p>Invariants are checked at each step: no member is declared dead without cause, and no dead member wrongly
  * reappears. A violation fails the call with a {@link SimulationFailure} that includes the seed. See
  * {@code docs/guide/testing.md}.
+ *
+ * <p>So that runs are reproducible, simulated members never release the topics and stores that they have opened, and
+ * their budgets do not depend on the heap. Set {@code stateBudget} to test that limit.
  */
 public final class SimulatedCluster {
 

@@ -15,6 +15,8 @@ public enum SyncPolicy {
     /**
      * Loses no completed write. A write completes when it is on this member's disk, and the member confirms the writes
      * of others only when they are on its disk. Concurrent writes share one sync.
+     *
+     * <p>Readers and other members can see a write before it completes.
      */
     ALWAYS,
 

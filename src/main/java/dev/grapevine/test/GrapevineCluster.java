@@ -34,6 +34,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
  *     void allMembersReceivePrices(SimulatedCluster cluster) {}
  * }
  * }</pre>
+ *
+ * <p>For a Spring test without any node, omit this annotation and mock the {@code Grapevine} bean. Use Mockito's
+ * {@code Answers.RETURNS_MOCKS}, or topics and maps are null.
  */
 @Documented
 @Inherited

@@ -9,6 +9,20 @@ import dev.grapevine.membership.Origin;
  * published messages that this node does not know about. A cache that follows the topic should then reload its data. If
  * the publisher returns, the messages that it still retains are delivered.
  *
+ * <p>When a publisher dies, the open-ended gap appears on the topics on which this node has received from it. The gap
+ * appears on all topics if the publisher was unreachable for 2 s or more, or ended before this node could meet it. A
+ * graceful stop causes such a gap only if this node had no link to the publisher, was paused, or could not resume a
+ * muted topic. See {@code docs/reference/topics.md#open-ended-gaps} for the two losses that have no gap.
+ *
+ * <p>In a full mesh, messages that are known to be missing are given up:
+ *
+ * <ul>
+ *   <li>immediately, if their publisher leaves, restarts or refuses connections;
+ *   <li>after 2 minutes of its silence, if later messages or a replay wait for them. Time in which this node has lost
+ *       all of several peers does not count;
+ *   <li>otherwise after an hour of its silence.
+ * </ul>
+ *
  * @param topic the topic name
  * @param publisher the publisher of the missing messages
  * @param priority the priority of the missing messages

@@ -5,6 +5,8 @@ package dev.grapevine.topic;
  *
  * <p>Messages with the same publisher, topic and priority are delivered in order. There is no ordering across
  * priorities.
+ *
+ * <p>Each priority has its own sequence numbers and backpressure credit. Both share the retention window.
  */
 public enum Priority {
     /** The message is queued behind those published before it. */

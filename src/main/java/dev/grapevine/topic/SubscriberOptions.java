@@ -115,6 +115,17 @@ public record SubscriberOptions(
      * <p>Backpressure takes precedence over {@link #withBuffer}. It does not reach publishers of release 0.2.0, or
      * those that would need more links than {@code maxConnections}; that is logged once. See {@code docs/guide/backpressure.md}.
      *
+     * <p>Publishers run about a second, and at least 16 KiB, ahead of the slowest subscriber. They are released when
+     * the subscriber cancels, its stopping node has consumed the backlog, or its process is known to have ended. For a
+     * paused or unreachable member, they wait for the stall timeout (1 s to 1 hour), even after its removal. Allow 15 s
+     * for reconnecting after a partition. When a stalled subscriber resumes, publishers run at half its rate until it
+     * has caught up.
+     *
+     * <p>A subscriber may publish to its own topic without waiting for itself. It must subscribe to the call on the
+     * delivering thread, return it from {@code handle}, {@code concatMap} or {@code flatMap}, or use the subscription
+     * as the source of {@code publishAll}. If it blocks on the call from another thread, it waits until the stall
+     * timeout. So does a cycle through two topics with backpressure.
+     *
      * @param stallTimeout how long the subscriber may take no message while publishers wait for it. After that they are
      *     released until it resumes, and what the node's backlog cannot hold meanwhile becomes a {@link Gap}
      * @return the modified copy

@@ -20,6 +20,19 @@ import reactor.core.scheduler.Scheduler;
  * <p>Most subscribers should use {@link #handle}, which retries failed messages. {@link #messages()} is the plain
  * stream, without gaps. See {@code docs/guide/topics.md}.
  *
+ * <p>A member receives everything that is published after its {@code JOINED} event, even before its link is open. A
+ * member that starts while it is partitioned receives what was published since it began to join, or a gap. This gap may
+ * also count earlier messages. Over a relay, clock skew can shift that boundary by up to 30 s. A member that links
+ * within 5 s of its start skips the earlier messages of a topic that fills {@code retainedBytes} within seconds.
+ *
+ * <p>A member without subscribers mutes a busy topic, provided that the publisher's {@code retainedBytes} is at least
+ * 1 MiB. A new subscription then takes up to three extra round trips to fetch its first messages. If these were evicted
+ * during a pause or a partition, the gap also counts the messages that were muted before the subscription.
+ *
+ * <p>A publisher keeps 1,024 topics active. Further topics become idle after 5 s without use, unless they are causal.
+ * An idle topic causes no traffic, and keeps its retained messages. Beyond 32,768 idle topics, the oldest are evicted
+ * with their messages. An evicted topic continues with higher sequence numbers.
+ *
  * <p>Applications should not implement this interface: later releases may add methods to it.
  *
  * @param <T> the value type
@@ -43,12 +56,19 @@ public interface Topic<T> {
      *
      * <p>The returned {@code Mono} completes when the local node has accepted the message; it does not confirm
      * delivery. If the send buffers have capacity, it completes immediately. Under backpressure, it completes later and
-     * on another thread; {@code docs/reference/topics.md#completion-of-publish} lists the cases. A subscriber
-     * {@linkplain SubscriberOptions#withBackpressure with backpressure} also delays completion until it has capacity.
+     * on another thread. A subscriber {@linkplain SubscriberOptions#withBackpressure with backpressure} also delays
+     * completion until it has capacity.
      *
      * <p>The {@code Mono} emits no value, so continue with {@code then}: a {@code map} or {@code flatMap} never runs.
      *
      * <p>One thread's values of a priority are published in call order, whatever their size.
+     *
+     * <p>A topic's first message, a message above 48 KiB, and a call on the event loop also complete on another thread.
+     * An accepted message is passed to the links before a later {@code stop()} runs.
+     *
+     * <p>While a node joins, its publishers pause at half of {@code retainedBytes}, until the other members have
+     * fetched the early messages. This protection ends 10 s after the join. If the node does not join, it ends 10 s
+     * after the first message.
      *
      * @param value the value
      * @return a {@code Mono} that publishes on subscription. It fails with {@link IllegalArgumentException} if the
@@ -112,6 +132,10 @@ public interface Topic<T> {
      * cluster sustains. The prefetch is limited to about 1 MiB and 8,192 values. The values follow those of earlier
      * {@code publish} calls, but a call that is made before this one completes may overtake them.
      *
+     * <p>Even subscribers without backpressure pause this method when their topic fills a third of their backlog
+     * budget. The pause ends after a second, or after up to 5 s if they consume quickly. A stalled member delays a
+     * burst once: by about 100 ms if it has muted the topic, and otherwise by 1 to 6 s.
+     *
      * @param values the source
      * @return a {@code Mono} that, on subscription, subscribes to the source on a delivery thread. It completes when
      *     the last value has been passed to the links. It fails like {@link #publish(Object)}, or with the source's
@@ -138,6 +162,8 @@ public interface Topic<T> {
      * {@link dev.grapevine.queue.NonRetryableException} gives the message up immediately.
      *
      * <p>A handler failure does not terminate the subscription, so no error-handling operator is needed downstream.
+     *
+     * <p>After the drain of a stopping node, each pending message gets one attempt.
      *
      * @param handler the handler. It succeeds when the publisher that it returns completes; elements are ignored. It
      *     fails if it throws, returns null, signals an error, or takes longer than 30 s, in which case it is cancelled.
@@ -184,6 +210,13 @@ public interface Topic<T> {
      * order of publication. A subscriber that is slower than the publishers never catches up, and receives gaps. See
      * {@code docs/guide/topics.md#replay-retained-messages}.
      *
+     * <p>A replay delivers critical messages first. It merges the publishers by publication time, and their clocks need
+     * not agree. The order is accurate to 4 ms, or to the asymmetry of a round trip, plus clock drift.
+     *
+     * <p>Live messages wait up to 4 s for each member's history. A member that does not answer is reported as an
+     * open-ended gap, and its history follows if it answers later. Messages that are evicted during the replay become a
+     * gap. To catch up, one fetch (1 MiB, or half of an explicit buffer) must exceed what is published in a round trip.
+     *
      * @param start the start position of subscriptions
      * @return a view of the same topic. Its subscriptions fail with {@link IllegalStateException} if this node already
      *     has 65,536 subscriptions that started from retained messages
@@ -198,8 +231,8 @@ public interface Topic<T> {
      * <p>This avoids the extra thread hop of {@code publishOn}. Calls to a subscriber are serialized.
      *
      * <p>{@link reactor.core.scheduler.Schedulers#immediate()} calls subscribers on the node's event loop. This is the
-     * fastest option, but a subscriber that takes more than a few microseconds stalls the whole node. See
-     * {@code docs/reference/topics.md#threads}.
+     * fastest option, but a subscriber that takes more than a few microseconds stalls the whole node. If it takes
+     * seconds, the node is declared dead. Reactor's blocking calls fail on the event loop.
      *
      * @param scheduler the scheduler. The node neither disposes it nor waits for it on shutdown. If it rejects a task,
      *     the subscription fails with {@link IllegalStateException}; if it drops a task, no error is signalled

@@ -37,6 +37,16 @@ import reactor.core.publisher.Mono;
  * <p>Grapevine has no consensus. Atomic counters and high availability are therefore refused, locks must be {@linkplain
  * #enableLocks enabled}, and the conditional writes of a map are atomic on one node only. A manager serves one {@code
  * Vertx} instance, once. See {@code docs/guide/vertx.md}.
+ *
+ * <p>Members without Vert.x can join, and are not listed as Vert.x nodes. A {@code NodeListener} runs on a Grapevine
+ * thread, and may block. The order of its events can differ between nodes.
+ *
+ * <p>A node can have 262,144 consumers, and a clustered address can have 1,024 characters. If a member does not
+ * respond, the first registration or map write waits 3 s for it, and later writes wait 100 ms.
+ *
+ * <p>A map name can have 118 characters, and a node can have 65,536 pending writes. {@code Serializable} values can be
+ * 20 levels deep. Concurrent collections and {@code EnumSet} are refused by default. The event bus uses two of the
+ * node's stores.
  */
 public final class GrapevineClusterManager implements ClusterManager {
 
