@@ -41,7 +41,14 @@ export interface MapChange<K, V> {
   value: V | undefined;
 }
 
-/** Opens a stream, and resumes it after every disconnect until it is closed. */
+/**
+ * Opens a stream, and resumes it after every disconnect until it is closed. The client follows no redirect, so pass the
+ * final URL. It sends its cursor as `Last-Event-ID`, and an event that a disconnect cut off arrives again.
+ *
+ * After a connection that was open for at least 5 s, the client waits for the server's `retry`. After any other
+ * attempt, it waits 1 to 2 s. This delay doubles with each failure up to `maxBackoff`, and is never below `retry`.
+ * The client reconnects immediately when the browser comes back online or the page leaves the back/forward cache.
+ */
 export function connect(url: string | URL, handlers: Handlers, options?: Options): Connection;
 
 /** Returns a handler that parses the data as JSON. */

@@ -1,4 +1,4 @@
-// Grapevine's client for browser streams. client.d.ts documents the API, and docs/spring/browser-client.md its use.
+// Grapevine's client for browser streams. client.d.ts documents the API, and docs/spring/browser-streams.md its use.
 // It uses fetch, because an EventSource can neither send headers nor see the status of a response.
 
 const DEFAULT_RETRY = 1000;

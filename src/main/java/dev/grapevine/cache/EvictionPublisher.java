@@ -17,6 +17,8 @@ import reactor.core.scheduler.Scheduler;
 /**
  * Publishes evictions to the other instances: the first immediately, and those that follow within 5 ms as a batch. If
  * publishing fails, a clear is published a second later instead.
+ *
+ * <p>A batch of more than 10,000 keys is sent as a clear.
  */
 final class EvictionPublisher {
 

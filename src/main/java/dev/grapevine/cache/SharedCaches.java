@@ -127,6 +127,9 @@ public final class SharedCaches {
      * Returns a mark that stands for all evictions that this instance has made so far. Send it with a message, request
      * or job whose handler reads the caches, and pass it to {@link #awaitEvictions} there.
      *
+     * <p>Take the mark after the commit. It has 46 bytes, plus a name and a number for each cache that has had an
+     * eviction.
+     *
      * @return one line of ASCII text, with the name of each cache that has had an eviction; empty if none has
      * @throws IllegalStateException if there were evictions and the node is not bound yet
      */

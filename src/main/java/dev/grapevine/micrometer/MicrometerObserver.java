@@ -123,6 +123,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>As usual in Micrometer, a registry references this observer weakly; the node keeps it reachable. Nodes that share
  * a registry need distinguishing tags. This class is thread-safe.
+ *
+ * <p>{@code delivered} counts a message once on each member that receives it, including the publisher, however many
+ * subscribers the member has. For a pattern subscription, {@code missed} has the pattern as its topic.
+ * {@code grapevine.requests} counts {@code requestAll} once per responder. The timer and counters of a job are recorded
+ * by its sender, or by the member that has taken the job over. For percentiles in Spring Boot, set
+ * {@code management.metrics.distribution.percentiles-histogram.grapevine.requests=true}.
  */
 public final class MicrometerObserver implements GrapevineObserver, MeterBinder {
 

@@ -31,6 +31,48 @@ import reactor.util.context.ContextView;
  *
  * <p>The registry needs the propagating sender and receiver handlers of Micrometer Tracing. A failure of an observation
  * handler is logged and does not affect the message. This class is thread-safe. See {@code docs/operations/tracing.md}.
+ *
+ * <p><b>Spans.</b> A span is named after its operation and destination:
+ *
+ * <ul>
+ *   <li>{@code publish orders} ends when the node has accepted the message. Shared Spring events have the destination
+ *       {@code spring.events}, and bus events have the destination of the bus.
+ *   <li>{@code request prices} covers {@code request}, {@code stream} or {@code requestAll}, and ends with the last
+ *       reply.
+ *   <li>{@code send mails} ends when the cluster has accepted a job of {@code enqueue}, or when a job of {@code send}
+ *       is done or given up.
+ *   <li>{@code create orders} marks each element of {@code publishAll}, {@code enqueueAll} or {@code sendAll}, and ends
+ *       immediately.
+ *   <li>{@code process orders} is a child of the sender's span. It covers one attempt of a handler, responder or
+ *       worker, or all listeners of an event.
+ *   <li>{@code task report} covers a run of a {@code GrapevineScheduled} method. The Spring integration creates it.
+ * </ul>
+ *
+ * <p>A failure ends a span with its error. A handler that times out has the outcome {@code cancelled}, and the caller
+ * of the request or job records an error. The warning that a message or job is given up is logged outside the trace. An
+ * enqueued job is stored with its trace, which survives delays, commits and the sender's death.
+ * {@link PublishConvention} lists the keys. The timers of the observations include unsampled operations.
+ *
+ * <p><b>The parent.</b> The sender's parent is the observation in the subscriber's Reactor context, or else the current
+ * observation of the subscribing thread. A Spring event keeps the observation that was current at {@code publishEvent},
+ * even if it is sent later. WebFlux keeps its observation only in the context. If a controller calls
+ * {@code publishEvent} or {@code subscribe()}, set {@code spring.reactor.context-propagation=auto}.
+ *
+ * <p><b>In a handler.</b> The observation is always in the Reactor context, under {@code micrometer.observation}. While
+ * the handler is called and its result is subscribed to, the span is also current on the thread and in the MDC. After a
+ * change of thread, that needs automatic context propagation.
+ *
+ * <p><b>Trace headers.</b> The trace and its baggage travel as headers in the tracer's format, by default W3C's
+ * {@code traceparent} (70 bytes) and {@code baggage}. They appear beside the application's own headers.
+ *
+ * <ul>
+ *   <li>The current span replaces a W3C or B3 trace in headers that the application forwards.
+ *   <li>A baggage field ({@code remote-fields}) appears as a header, so trust it no more than the client that sent it.
+ *       An application's header of the same name is kept, and may be read as baggage.
+ *   <li>If the headers would exceed their limit, the baggage is left out, then {@code tracestate}, then the trace. The
+ *       call succeeds.
+ *   <li>Without a valid trace header, a handler runs in a new trace.
+ * </ul>
  */
 public final class MicrometerTracing implements GrapevineTracing {
 

@@ -5,8 +5,13 @@ import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationConvention;
 
 /**
- * Names and tags the {@code grapevine.process} observation by OpenTelemetry's messaging conventions. Extend it to change
- * them; see {@code docs/operations/tracing.md#names-and-keys}.
+ * Names and tags the {@code grapevine.process} observation by OpenTelemetry's messaging conventions. Extend it to
+ * change them.
+ *
+ * <p>Declare the subclass as a bean, or pass it to {@link MicrometerTracing}.
+ *
+ * <p>The keys are those of {@link PublishConvention}, with {@code process} as the operation's name and type. Spans also
+ * have {@code messaging.message.id}: the sender and its sequence number.
  */
 public class ProcessConvention implements ObservationConvention<ProcessContext> {
 

@@ -5,8 +5,26 @@ import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationConvention;
 
 /**
- * Names and tags the {@code grapevine.publish} observation by OpenTelemetry's messaging conventions. Extend it to change
- * them; see {@code docs/operations/tracing.md#names-and-keys}.
+ * Names and tags the {@code grapevine.publish} observation by OpenTelemetry's messaging conventions. Extend it to
+ * change them.
+ *
+ * <p>Declare the subclass as a bean, or pass it to {@link MicrometerTracing}.
+ *
+ * <p>These keys tag both spans and meters:
+ *
+ * <ul>
+ *   <li>{@code messaging.system}: {@code grapevine}
+ *   <li>{@code messaging.operation.name}: {@code publish}, {@code request}, {@code send} or {@code create}
+ *   <li>{@code messaging.operation.type}: {@code send} or {@code create}
+ *   <li>{@code messaging.destination.name}: the name, or {@code other} beyond the limit of tagged names. Span names use
+ *       the same value
+ *   <li>{@code grapevine.destination.kind}: {@code topic}, {@code service} or {@code queue}
+ *   <li>{@code grapevine.outcome}: {@code success}, {@code error} or {@code cancelled}, and {@code unknown} while in
+ *       progress
+ * </ul>
+ *
+ * <p>Only spans have {@code grapevine.destination}, which is always the real name, and {@code error.type}, the class of
+ * the error.
  */
 public class PublishConvention implements ObservationConvention<PublishContext> {
 

@@ -85,6 +85,9 @@ public interface GrapevineTracing {
      * orders.envelopes().messages().concatMap(message -> tracing.process(message, () -> store(message.value().value())))
      * }</pre>
      *
+     * <p>{@code messages()}, {@code deliveries()} and {@code acknowledgeable()} create no span themselves, because a
+     * {@code Flux} does not signal when the processing of an element ends.
+     *
      * @param message the message
      * @param work is called and subscribed to with the span as the thread's current one, and in the Reactor context
      * @return a {@code Mono} that does the work on subscription, ignores its elements and terminates with it

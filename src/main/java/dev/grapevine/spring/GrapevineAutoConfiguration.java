@@ -38,6 +38,9 @@ import org.springframework.core.env.Environment;
  *
  * <p>The {@code grapevine.*} properties configure the node. A user-defined {@code Grapevine} bean replaces it, and is
  * started and stopped in the same way. A child context uses its parent's node, and neither starts nor stops it.
+ *
+ * <p>Closing a child context drains its workers and responders. If the parent is closing too, the node leaves first,
+ * and that drain counts toward the shutdown timeout.
  */
 @AutoConfiguration
 @Conditional(OnEnabled.class)

@@ -22,7 +22,13 @@ import org.springframework.core.env.Environment;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Auto-configures Spring Cloud service discovery for the {@code service:} entries of {@code grapevine.seeds}. */
+/**
+ * Auto-configures Spring Cloud service discovery for the {@code service:} entries of {@code grapevine.seeds}.
+ *
+ * <p>The node queries the {@code ReactiveDiscoveryClient} every 10 s. If that client is absent or returns no instances,
+ * the node queries the blocking {@code DiscoveryClient}, and interrupts the call after 5 s. After a failure or timeout,
+ * the node keeps its previous seeds and retries.
+ */
 @AutoConfiguration(before = GrapevineAutoConfiguration.class)
 @Conditional(OnEnabled.class)
 @ConditionalOnClass(name = "org.springframework.cloud.client.discovery.ReactiveDiscoveryClient")

@@ -26,6 +26,13 @@ final class GrapevineEndpointWebExtension {
             List<QueueView> queues,
             List<TaskView> schedules) {}
 
+    /**
+     * A link as it was about a second ago at most.
+     *
+     * @param roundTripMillis the round trip of the latest answered ping, including queues, so it does not grow while
+     *     the link is stalled; null before the first answer
+     * @param backlogBytes the bytes queued for the peer, without those that the peer has yet to request again
+     */
     record LinkView(
             String peer,
             String name,

@@ -26,6 +26,17 @@ import reactor.core.publisher.Mono;
  *
  * <p>A storage failure appears only in the details. A restart would lose the writes that are held in memory, and since
  * all members store the same state, their disks tend to fill up together.
+ *
+ * <p>The details include:
+ *
+ * <ul>
+ *   <li>{@code seeds}: {@code unreachable}, or {@code refused} with the reasons in {@code filling.missing}.
+ *   <li>{@code filling}: the stage of the initial sync, the missing maps, and the entries received and expected.
+ *   <li>The fields of {@link dev.grapevine.membership.NodeHealth}, which do not affect the status.
+ *   <li>{@code plainLinks} and {@code certificateDaysLeft}, with TLS.
+ *   <li>{@code storage}: its location, sync policy and sizes, a current write failure, and the files that were damaged
+ *       at startup.
+ * </ul>
  */
 public final class GrapevineHealthIndicator extends AbstractReactiveHealthIndicator {
 

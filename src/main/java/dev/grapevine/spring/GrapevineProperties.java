@@ -20,7 +20,14 @@ import org.springframework.boot.context.properties.source.InvalidConfigurationPr
 import org.springframework.util.unit.DataSize;
 
 /**
- * Configuration properties of the application's node, as listed in {@code docs/reference/properties.md}.
+ * Configuration properties of the application's node, as listed in {@code docs/reference/settings.md}.
+ *
+ * <p>Quotes and spaces around a value are ignored, as is a trailing comma in a list. Metadata keeps its quotes. An
+ * empty {@code grapevine.storage.path} turns storage off. {@code grapevine.storage.sync} also accepts Redis's
+ * {@code everysec} and {@code no}.
+ *
+ * <p>The warnings about mistaken properties need the jar's {@code META-INF/spring-configuration-metadata.json}, so a
+ * shaded jar must keep that file.
  *
  * @param enabled Whether to create a Grapevine node.
  * @param cluster Cluster name. Only instances with the same name connect. Defaults to spring.application.name.

@@ -3,10 +3,11 @@ package dev.grapevine.transport;
 import java.time.Duration;
 
 /**
- * The size limits and timeouts of a node's links. See {@code docs/reference/settings.md#links} for when to change them.
+ * The size limits and timeouts of a node's links. See {@code docs/reference/settings.md#links}.
  *
  * @param maxFrameBytes the maximum size of an inbound wire frame, in bytes; default 1 MiB. A larger frame closes the
- *     link before any memory is allocated for it
+ *     link before any memory is allocated for it. The limit must be at least twice {@code maxEntryBytes}. It must also
+ *     reach twice {@code maxPayloadBytes} or 96 KiB, whichever is less
  * @param maxBatchBytes the maximum number of bytes batched into one wire frame, unless a single frame is larger;
  *     default 64 KiB
  * @param framesInFlight the number of unconsumed wire frames that a peer may send per lane; default 32
@@ -19,7 +20,8 @@ import java.time.Duration;
  * @param maxHandshakes the maximum number of inbound connections that have not completed the handshake; default 256. At
  *     the limit, a new connection evicts the oldest
  * @param handshakeTimeout how long a handshake may take before the connection is closed; default 5 s
- * @param keepAliveInterval the interval between keep-alives on an idle link; default 2 s
+ * @param keepAliveInterval how often links are checked for silence; default 2 s. An idle link carries a keep-alive at
+ *     every second check
  * @param silenceTimeout how long a peer may be silent before its link is closed; default 15 s
  */
 public record LinkLimits(

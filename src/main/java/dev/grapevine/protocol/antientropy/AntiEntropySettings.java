@@ -15,14 +15,16 @@ import java.time.Duration;
  *     that lacks removed operations receives a state transfer; default 16 MiB
  * @param syncInterval interval between comparisons of a store with a random peer while there are differences; default 1
  *     s
- * @param maxSyncInterval limit up to which that interval doubles while the replicas are equal; default 10 s
+ * @param maxSyncInterval limit up to which that interval doubles while the replicas are equal; default 10 s. Both
+ *     intervals have 25% jitter
  * @param chunkBytes size of a chunk of operations or state; default 64 KiB
  * @param transferTimeout how long a state transfer may stall before it is restarted; default 5 s
  * @param maxDrift how far remote timestamps may advance this member's hybrid logical clock beyond its wall clock;
- *     default 60 s
+ *     default 60 s. If the wall clock is set back by more than this, the hybrid clock follows it
  * @param cloudDots maximum number of dots in a store's dot cloud (operations applied out of order), and maximum number
  *     of operations buffered until the operations they supersede arrive; default and upper limit 16,384
- * @param maxStores maximum number of non-empty stores; default 1,024
+ * @param maxStores maximum number of non-empty stores; default 1,024. A local write to a further store fails. The
+ *     writes of peers are accepted for 64 times as many stores, and for at least 65,536
  * @param handOverTimeout how long a leaving or stopping member waits for others to replicate the data that only it
  *     holds; at the stop, it restarts whenever an awaited peer answers; zero disables the wait; default 10 s
  * @param readyTimeout how long the initial sync may take after joining before the member reports ready anyway; default

@@ -12,12 +12,15 @@ import java.time.Duration;
  *     fails, and a larger message from another member is reported as a gap. See {@link #longestMessage()}
  * @param retainedBytes how many bytes a publisher retains for retransmission, across all topics; default 16 MiB. Each
  *     message counts 64 bytes of overhead, and the oldest are evicted first. Quiet topics share a further eighth. In
- *     partial-view mode a member retains the same amount again of the messages it received
+ *     partial-view mode a member retains the same amount again of the messages it received. Backpressure can add half
+ *     as much again. If a message exceeds the window, publishing fails above 48 KiB; a smaller message is sent but not
+ *     retained
  * @param retainedAge how long a member retains received messages in partial-view mode; default 60 s
  * @param reorderMessages how many messages of one stream are buffered while an earlier one is missing; default 16,384.
  *     A stream that publishes more than this per round trip stays behind after a loss
  * @param reorderBytes how many bytes the reorder buffers of all streams may hold; default 16 MiB. Each message counts
- *     64 bytes of overhead, and each batch 192
+ *     64 bytes of overhead, and each batch 192. Large messages in transit count too. Causal topics have as much again.
+ *     A message that does not fit is requested again later
  * @param pullDelay how long to wait for a missing message before requesting its retransmission; default 20 ms
  * @param pullRetry how long to wait for a response before repeating a request; default 500 ms, with exponential backoff
  *     up to 8 s. This is the initial value: it adapts to loss and round-trip time unless
@@ -26,7 +29,10 @@ import java.time.Duration;
  *     new messages; default 500 ms. This is the initial value, and adapts like {@code pullRetry}
  * @param idleDigestInterval how often a publisher sends digests while there are no new messages; default 10 s
  * @param maxStreams the maximum number of remote streams tracked at a time, and the maximum number of topics that this
- *     member publishes to; default 65,536
+ *     member publishes to; default 65,536. A topic with critical messages counts twice, and a topic that has been idle
+ *     for 5 s does not count. Publishing to a further topic fails. One publisher may take three quarters of the remote
+ *     streams. At the limit, the streams of departed members are evicted first, and then the messages of further
+ *     streams are reported as gaps
  */
 public record DisseminationSettings(
         int maxPayloadBytes,

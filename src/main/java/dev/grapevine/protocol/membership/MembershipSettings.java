@@ -26,8 +26,9 @@ import java.time.Duration;
  *     s
  * @param deadRetention how long the tombstones of dead and departed members are kept; default 24 h
  * @param leaveTimeout how long a leave waits for acknowledgements; default 1 s
- * @param maxMembers the maximum number of known members, including tombstones; further members are rejected; default
- *     16,384
+ * @param maxMembers the maximum number of known members, including tombstones; default 16,384. At the limit, a new
+ *     member evicts the oldest tombstone, and is rejected if there is none. Tombstones of members that this node never
+ *     saw may take an eighth of the table
  */
 public record MembershipSettings(
         Duration probeInterval,

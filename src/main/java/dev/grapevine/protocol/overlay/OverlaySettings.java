@@ -14,9 +14,10 @@ import java.util.function.UnaryOperator;
  * @param retryMax the maximum backoff; default 10 s. Jitter shortens each backoff by up to half
  * @param maxDials the maximum number of concurrent dials; default 32
  * @param maxPeers the maximum number of other members in a full mesh; default 256. Above it the node switches to
- *     partial-view mode, until the number is an eighth below this limit
+ *     partial-view mode, until the number is an eighth below this limit. Use 64 for many members on one small machine
  * @param lostRetention how long dead members are still dialled, so that a healed partition merges; default 24 h
- * @param linkIdle the idle timeout of a link that neither side's views need; default 10 s
+ * @param linkIdle the idle timeout of a link that neither side's views need; default 10 s. With more than
+ *     {@code maxPeers} links, the timeout is 1 s for links that neither a quorum nor backpressure has used
  * @param views the HyParView settings for partial-view mode
  */
 public record OverlaySettings(

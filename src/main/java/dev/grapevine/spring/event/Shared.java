@@ -20,6 +20,20 @@ import java.lang.annotation.Target;
  * <p>The annotation is not inherited by subclasses. Annotated types are found by scanning the auto-configuration
  * packages, by default the package of the {@code @SpringBootApplication} class and its subpackages. Declare a
  * {@link SharedEvent} bean for a type in another package and for a generic type.
+ *
+ * <p>Startup fails if Jackson 3 is missing, if two types have the same name, or if a type is abstract or extends
+ * {@code ApplicationEvent}. If an event cannot be written as JSON and read back, {@code publishEvent} fails before the
+ * commit.
+ *
+ * <p>A remote {@code TransactionalEventListener} runs as after a commit, with one exception. Once an instance has begun
+ * a reactive transaction, a plain {@code publishEvent} outside a blocking transaction may belong to one. The listener
+ * then runs only with {@code fallbackExecution}. A rollback to a savepoint withdraws the later events from the other
+ * instances, but Spring still calls their local transactional listeners at the commit.
+ *
+ * <p>Events that are published during startup wait until the instance has connected to its peers, up to 64 MiB. At
+ * shutdown, the node's drain waits for the listeners of received events. Events that remain when the node stops, or
+ * when a listener closes the context, are logged and counted as {@code lost}. A listener that calls {@code System.exit}
+ * delays the drain by 10 s.
  */
 @Documented
 @Target(ElementType.TYPE)

@@ -24,6 +24,9 @@ import java.lang.annotation.Target;
  *
  * <p>The responder starts when the application is ready, and finishes its running requests before any bean is
  * destroyed.
+ *
+ * <p>A caller of {@code stream} receives the elements before the commit, and the completion after it. Cancelling the
+ * stream rolls the transaction back.
  */
 @Documented
 @Target(ElementType.METHOD)

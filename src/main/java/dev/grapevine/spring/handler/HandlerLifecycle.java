@@ -25,6 +25,9 @@ import reactor.core.publisher.Mono;
  *
  * <p>They are drained by the node when it stops, which lets them work off the node's own backlog. Only a child context
  * drains them itself, because the node outlives it.
+ *
+ * <p>Without {@code SpringApplication}, and after a restart, they start in the last phase, which waits for the initial
+ * sync.
  */
 final class HandlerLifecycle
         implements SmartInitializingSingleton, SmartLifecycle, ApplicationListener<ApplicationReadyEvent>, Ordered {

@@ -17,7 +17,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
-/** Registers the meters of each scheduled method. */
+/**
+ * Registers the meters of each scheduled method.
+ *
+ * <p>{@code grapevine.schedule.next} is in the past while the task is held up, or after a planned time was too late to
+ * run.
+ */
 record ScheduleMeters(ScheduledTasks tasks) implements MeterBinder {
 
     @Override

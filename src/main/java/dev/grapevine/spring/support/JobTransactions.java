@@ -14,7 +14,21 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
-/** Defers the changes to a work queue until the transaction of their subscriber, if any, has committed. */
+/**
+ * Defers the changes to a work queue until the transaction of their subscriber, if any, has committed.
+ *
+ * <p>This covers all queues of the auto-configured node, and the queue beans of any other node.
+ *
+ * <ul>
+ *   <li>A transaction's jobs count toward the queue's capacity only after the commit, so they may exceed it. The jobs
+ *       of {@code enqueueAll} count as single jobs.
+ *   <li>Once a transaction holds 64 MiB of jobs, the next job fails with {@code BacklogFullException}.
+ *   <li>Under {@code REQUIRES_NEW}, jobs follow the inner transaction. Under {@code NOT_SUPPORTED}, they are enqueued
+ *       immediately.
+ *   <li>If a blocking transaction has waited 30 s or runs on a non-blocking thread, its method returns, and the jobs
+ *       are enqueued in the background.
+ * </ul>
+ */
 public final class JobTransactions {
 
     /** How long a blocking transaction waits for its jobs after the commit. */

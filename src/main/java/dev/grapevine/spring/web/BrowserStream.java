@@ -20,6 +20,15 @@ import reactor.core.scheduler.Scheduler;
 /**
  * A topic or map as browsers receive it. Instances are immutable and cheap, so derive one per request to filter for its user. Obtain one from {@link BrowserStreams}.
  *
+ * <p>Resumed and recent messages come in the order in which a connected page would have received them. Messages that
+ * the instance has to replay come in the order of publication. To filter by headers, stream {@code topic.envelopes()}.
+ *
+ * <p>The application's encoder or message converter writes the values, with the controller method's {@code JsonView}.
+ * Line breaks arrive as line feeds.
+ *
+ * <p>A cursor has 15 characters, plus about 13 per publisher and 4 per member that joined within the retention. Beyond
+ * 270 publishers, every reconnect is a reset.
+ *
  * @param <T> the value type
  */
 public final class BrowserStream<T> {
@@ -67,6 +76,9 @@ public final class BrowserStream<T> {
      * Returns a stream of the values that match a predicate. It also applies to the messages that are replayed.
      *
      * <p>For a map, a client always receives a removal when an entry that it has seen is removed or stops matching. It receives the removal of another key only if the predicate accepts that removal, whose value is null. A predicate may throw for a removal, which counts as false.
+     *
+     * <p>A filtered or converted map stream holds its client's keys, and compares them with {@code equals}. If a
+     * function throws for a value, the entry is removed and a reset follows.
      *
      * @param predicate a function that does not block. If it throws, the client gets a reset in place of the value
      * @return the filtered stream

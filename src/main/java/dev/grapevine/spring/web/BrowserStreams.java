@@ -78,6 +78,9 @@ public final class BrowserStreams {
      *
      * <p>Call this while the application starts, as in a constructor: the instance then buffers the topic even while it has no clients, and can take over those of another. A topic that is first named later is buffered from its first client until the retention has passed after its last.
      *
+     * <p>The pages of such a topic may be reset when an instance leaves. For them, the tolerated clock skew is only the
+     * time since the client disconnected.
+     *
      * @param topic the topic; its subscriber options are ignored
      * @param <T> the value type
      * @return the stream, which any number of clients can share
@@ -136,6 +139,10 @@ public final class BrowserStreams {
 
     /**
      * Returns the stream of a map: a snapshot on every connection, and then the changes.
+     *
+     * <p>A client that reads nothing for two heartbeats is disconnected. A value that this instance cannot decode is
+     * treated as in the map's {@code watch()}. The client receives that value with its next snapshot from an instance
+     * that can decode it.
      *
      * @param map the map
      * @param <K> the key type
@@ -218,6 +225,9 @@ public final class BrowserStreams {
 
     /**
      * Waits until the topics that were named at startup have their history. A deployment must not stop the last old instance earlier, since this one copies its buffers. Spring Boot delays the application's readiness for this.
+     *
+     * <p>Readiness waits for up to 60 s, and a copy that takes more than 30 s is abandoned with a warning. Copies
+     * appear in the request meters as the service {@code grapevine.streams}.
      *
      * @return a {@code Mono} that completes then, or when the streams have stopped. Subscribe after {@link #start}, or it completes immediately
      */

@@ -11,7 +11,7 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.http.ResponseEntity;
 
-/** Serves the JavaScript client for browser streams. See {@code docs/spring/browser-client.md}. */
+/** Serves the JavaScript client for browser streams. See {@code docs/spring/browser-streams.md}. */
 @AutoConfiguration
 @Conditional({OnEnabled.class, GrapevineBrowserClientAutoConfiguration.OnClientEnabled.class})
 @ConditionalOnClass(ResponseEntity.class)

@@ -8,6 +8,10 @@ import org.springframework.util.unit.DataSize;
 /**
  * Configuration properties of browser streams.
  *
+ * <p>A message counts against the buffer size with its encoded size plus 128 bytes, and its key's length plus 80.
+ * Decoded values take additional heap. The largest buffers are trimmed first. A refused client is told to wait five
+ * times the retry delay.
+ *
  * @param heartbeat Interval between heartbeats. Keep it below the idle timeout of every proxy.
  * @param retry Average delay before a browser reconnects. Each client gets a random delay between half and one and a half times this value.
  * @param retention How long messages are kept for clients that reconnect; at least one minute.

@@ -14,6 +14,9 @@ import java.util.function.Function;
  * return notices.select("user:" + user.getName(), "room:" + room).events(exchange);
  * }</pre>
  *
+ * <p>A key without clients or buffered messages costs nothing. If a client adds a key when it resumes, the key starts
+ * at the cursor. To show the recent messages of the key, connect without a cursor.
+ *
  * @param <T> the value type
  */
 public final class KeyedBrowserStream<T> {

@@ -11,7 +11,17 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
-/** Several topics and maps on one connection, with one cursor for all of them. Obtain one from {@link BrowserStreams#merge}. */
+/**
+ * Several topics and maps on one connection, with one cursor for all of them. Obtain one from
+ * {@link BrowserStreams#merge}.
+ *
+ * <p>A stream that a deployment adds starts with a reset on open pages, while the other streams resume. A stream that
+ * is subscribed late is covered by the cursor from then on. Each topic and map counts as a client. The topics share the
+ * maximum length of one cursor, and a topic that does not fit is reset at the next reconnect.
+ *
+ * <p>{@code Flux.merge} alone cannot combine event ids, so every reconnect would cause resets. The results of
+ * {@code resume} may be merged that way if the client keeps a cursor for each.
+ */
 public final class MergedStream {
 
     /**

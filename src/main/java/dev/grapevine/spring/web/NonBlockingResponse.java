@@ -26,6 +26,8 @@ import reactor.util.context.Context;
  * request is held back until the container has taken the last event, so at most one is buffered here.
  *
  * <p>Until a browser stream opens in a response, its demand and its output pass through unchanged.
+ *
+ * <p>Over HTTP/1.1, Tomcat disconnects a client that does not read after {@code server.tomcat.connection-timeout}.
  */
 final class NonBlockingResponse extends HttpServletResponseWrapper
         implements WriteListener, StalledResponseCloser.Response {

@@ -1,6 +1,12 @@
 package dev.grapevine.spring.web;
 
-/** Why messages may be missing for a client. */
+/**
+ * Why messages may be missing for a client.
+ *
+ * <p>After {@link #UNREADABLE} and {@link #EVICTED}, the stream skips to new messages. After the other resets, it
+ * continues with the next message. The first reset for a gap is immediate, and further gaps within 5 s share one reset.
+ * A lost publisher resets all topics, since its first message to any of them may have been in flight.
+ */
 enum ResetReason {
     /** The cursor is malformed, too long, or from another topic or cluster. */
     UNREADABLE,
