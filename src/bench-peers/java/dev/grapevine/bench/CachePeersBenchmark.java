@@ -15,6 +15,11 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>Run: {@code mvn -Pbench,peers -Dbench.main=dev.grapevine.bench.CachePeersBenchmark}. The default arguments are
  * {@code --warmups 15 --rounds 7 --millis 1000}.
+ *
+ * <p>Each process has 512 MB of heap, and its methods do no work of their own. The peer is Spring Data Redis 4.0 with
+ * Lettuce, on one Redis 7.0 without persistence. By default, it does not wait for an eviction. For latency, one thread
+ * loads and evicts a key in a loop. For stale reads, a fourth process asks one application to evict, and then asks
+ * another to read. With {@code eviction-wait=0}, Grapevine sends such rapid evictions in batches of 5 ms.
  */
 @NullMarked
 public final class CachePeersBenchmark {

@@ -1,6 +1,13 @@
 package dev.grapevine.bench;
 
-/** {@link CallBenchmark} with the brokers that are installed: NATS for requests, RabbitMQ and Redis for jobs. */
+/**
+ * {@link CallBenchmark} with the brokers that are installed: NATS for requests, RabbitMQ and Redis for jobs.
+ *
+ * <p>The manual's results use {@code --parts requests,jobs --warmups 25 --rounds 7}. Each process has 512 MB of heap,
+ * and CPU time includes the broker's. Latency is measured with one request at a time, and throughput with 256 in
+ * flight. The brokers keep their queues in memory. RabbitMQ's workers prefetch 300 jobs, and Redis works in batches of
+ * 256.
+ */
 public final class CallPeersBenchmark {
 
     private CallPeersBenchmark() {}

@@ -1,6 +1,12 @@
 package dev.grapevine.bench;
 
-/** {@link EnqueueBenchmark} with a durable RabbitMQ queue, if the broker is installed. */
+/**
+ * {@link EnqueueBenchmark} with a durable RabbitMQ queue, if the broker is installed.
+ *
+ * <p>The manual's results use {@code --parts jobs --warmups 45 --rounds 7}. A turn ends when every job is confirmed and
+ * has run. The sender has 256 unconfirmed jobs in flight, but {@code enqueueAll} chooses its own window. With storage,
+ * Grapevine syncs the disk once a second. RabbitMQ 4.2 runs as one node.
+ */
 public final class EnqueuePeersBenchmark {
 
     private EnqueuePeersBenchmark() {}

@@ -6,6 +6,8 @@ import com.hazelcast.config.TopicConfig;
 /**
  * Hazelcast's {@code ITopic}, ordered by publisher, without statistics. A publish call tells each member that listens and does
  * not wait for it, and what is too much for a listener's queue is dropped: the window is below that.
+ *
+ * <p>Its latency is low because it writes on the caller's thread, whereas a Netty transport first wakes its event loop.
  */
 final class HazelcastTopicFanout implements Fanout {
 

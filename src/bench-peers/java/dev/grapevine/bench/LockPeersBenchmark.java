@@ -1,6 +1,11 @@
 package dev.grapevine.bench;
 
-/** {@link LockBenchmark} with Redisson, if Redis is installed. */
+/**
+ * {@link LockBenchmark} with Redisson, if Redis is installed.
+ *
+ * <p>The manual's results use the default arguments, Redisson 4.8 and Redis 7.0. Redisson's locks end with their one
+ * server, have no fencing token and promise no fairness. A lease is confirmed by a second member.
+ */
 public final class LockPeersBenchmark {
 
     private LockPeersBenchmark() {}

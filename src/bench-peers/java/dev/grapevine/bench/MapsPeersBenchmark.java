@@ -2,7 +2,17 @@ package dev.grapevine.bench;
 
 import java.util.Map;
 
-/** {@link MapsBenchmark} with Grapevine's peers beside it, and Redis if its program is there. */
+/**
+ * {@link MapsBenchmark} with Grapevine's peers beside it, and Redis if its program is there.
+ *
+ * <p>The manual's tables use {@code --kinds Grapevine,JGroups,Infinispan --warmups 10 --rounds 7 --seconds 120
+ * --entries 0 --footprint 1} and {@code --kinds Grapevine,Hazelcast --writes 2000 --warmups 3 --rounds 3 --seconds 120
+ * --entries 0}. Its reads come from a run without arguments.
+ *
+ * <p>Entries have 11-byte keys and 100-byte values. One member puts all entries by single calls, and then each member
+ * overwrites its share. Grapevine has 256 calls in flight. JGroups and Infinispan 15.2 replicate asynchronously. A
+ * Hazelcast member makes one call at a time. The footprint is measured after seven updates of each of 10,000 keys.
+ */
 public final class MapsPeersBenchmark {
 
     private MapsPeersBenchmark() {}

@@ -5,7 +5,11 @@ import io.nats.client.Nats;
 import io.nats.client.Options;
 import reactor.core.publisher.Mono;
 
-/** Core NATS requests to a queue group. Responders reply on the thread of their dispatcher. */
+/**
+ * Core NATS requests to a queue group. Responders reply on the thread of their dispatcher.
+ *
+ * <p>The client sets {@code dontForceFlushOnRequest}. Without that option, it reaches less than half the throughput.
+ */
 final class NatsRequests implements Requests {
 
     private static final String SUBJECT = "load";

@@ -3,7 +3,19 @@ package dev.grapevine.bench;
 import java.io.IOException;
 import java.util.Map;
 
-/** {@link FanoutBenchmark} with Grapevine's peers beside it, and the brokers whose programs are there. */
+/**
+ * {@link FanoutBenchmark} with Grapevine's peers beside it, and the brokers whose programs are there.
+ *
+ * <p>The manual's tables use {@code --kinds 'Grapevine,Grapevine (single calls),JGroups,Redis,NATS,RabbitMQ'
+ * --arrangements 3p --rounds 5 --minutes 6} and {@code --kinds 'Grapevine,Grapevine (single calls),Redis,NATS'
+ * --arrangements 8p --rounds 5 --minutes 18}. The comparison of libraries in one process uses {@code --arrangements 3,8
+ * --rounds 7}.
+ *
+ * <p>The measured versions are JGroups 5.5.2, Redis 8.8, NATS 2.9, RabbitMQ 4.2, Hazelcast 5.7.0, Pekko 1.4.0 and
+ * ScaleCube 2.7.10. Each {@link Fanout} describes the settings of its system. The benchmark starts
+ * {@code redis-server}, {@code nats-server} and {@code rabbitmq-server} from the PATH, or from {@code --redis},
+ * {@code --nats} and {@code --rabbitmq}.
+ */
 public final class PeersBenchmark {
 
     private PeersBenchmark() {}

@@ -3,7 +3,16 @@ package dev.grapevine.bench;
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
 
-/** {@link SingleMessageBenchmark} with the systems of {@link PeersBenchmark}. */
+/**
+ * {@link SingleMessageBenchmark} with the systems of {@link PeersBenchmark}.
+ *
+ * <p>The manual's rows for eight members in one JVM use {@code --kinds 'Grapevine,NATS,Hazelcast ITopic' --rounds 11}.
+ * {@code --arrangement 3p} selects three processes. Latency runs to the last subscriber. A shared machine dominates the
+ * p99, which therefore does not rank the systems.
+ *
+ * <p>In Grapevine, a message wakes the publisher's event loop, and on each receiver the event loop and a delivery
+ * thread. Netty's native epoll transport is not faster.
+ */
 @NullMarked
 public final class SingleMessagePeersBenchmark {
 

@@ -18,6 +18,14 @@ import org.jspecify.annotations.Nullable;
  * {@code --parts writes,always,load,disk,latency --keys 1000000 --entries 1000000,10000000 --rounds 3 --millis 3000
  * --directory target-bench}. {@code --options} adds options for the members' JVMs, separated by spaces, and
  * {@code --kinds Grapevine} leaves Redis out.
+ *
+ * <p>Both systems keep their defaults, but Redis writes no periodic RDB files. A directory on tmpfs is refused. Entries
+ * are read back after a restart, which follows {@code kill -9} under the policy {@code always}.
+ *
+ * <p>Bulk writes overwrite scattered keys by {@code putAll} or pipelined {@code MSET}, and include snapshots. A single
+ * write waits for its writer's previous write. A start runs until the first read, in a new process with the files in
+ * the page cache. Disk use is sampled every 5 ms while all keys are overwritten. Grapevine's files are larger because
+ * it keeps the previous snapshot and its logs as a fallback.
  */
 public final class StorageBenchmark {
 

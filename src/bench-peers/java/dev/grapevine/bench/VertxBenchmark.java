@@ -11,6 +11,11 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Compares Vert.x's clustered event bus on Grapevine and on Hazelcast: how long a node takes to start, and how long sends fail after
  * the process of a consumer was killed or frozen. Every run starts three new processes, and the cluster managers take turns.
+ *
+ * <p>The manual's results use {@code --kills 5 --freezes 1}, and vertx-hazelcast 5.1.5 with Hazelcast 5.7.0. Both
+ * managers have their defaults and the same address list. A start lasts until {@code buildClustered} completes. With
+ * absent seeds, it includes Grapevine's {@code readyGracePeriod}. One node then sends a request every 5 ms to the other
+ * two, and the youngest is killed or frozen. A send without a reply in 2 s has failed.
  */
 @NullMarked
 public final class VertxBenchmark {

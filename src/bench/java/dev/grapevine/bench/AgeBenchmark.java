@@ -23,6 +23,13 @@ import reactor.core.publisher.Mono;
 /**
  * Measures calls and joins in a new and an old cluster of three, alternately, over loopback in one process. Run:
  * {@code mvn -Pbench -Dbench.main=dev.grapevine.bench.AgeBenchmark}.
+ *
+ * <p>In the old cluster, every store has 5,000 generated past writers. Calls are made one at a time, in nine turns of
+ * 0.7 s. The write and the lock use {@code majority()}. Bytes are the TCP payload of all members. A fourth member joins
+ * five times, and each join is timed until the member is ready. Each map has two entries, and the heap is measured
+ * once.
+ *
+ * <p>Joins and the heap grow until origins are pruned, because each store keeps one counter per past writer.
  */
 @NullMarked
 public final class AgeBenchmark {

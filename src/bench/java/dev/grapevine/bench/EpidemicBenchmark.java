@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The tables of {@code docs/benchmarks/cluster.md#rumors}: cores of rumors alone, all in step. Run: {@code mvn -Pbench
- * -Dbench.main=dev.grapevine.bench.EpidemicBenchmark}; {@code -Dbench.args="--demers 1000 --rounds 200 --names 1000"} says how many
- * runs each row takes, 0 to leave a table out.
+ * The tables of {@code docs/internals/simulations.md#rumors}: cores of rumors alone, all in step. Run: {@code mvn
+ * -Pbench -Dbench.main=dev.grapevine.bench.EpidemicBenchmark}; {@code -Dbench.args="--demers 1000 --rounds 200 --names
+ * 1000"} says how many runs each row takes, 0 to leave a table out.
  */
 public final class EpidemicBenchmark {
 

@@ -21,6 +21,13 @@ import java.util.concurrent.TimeUnit;
  * is no time are left out. {@code --baseline} names the jar or classes of another build, which then takes turns with this one.
  * {@code --warmups} is the number of rounds before the measured ones, which may take half of the time. {@code --record}
  * names a file for the {@link Recording}.
+ *
+ * <p>A burst reuses one payload, and is limited to 0.4 s or 400,000 messages. It ends when the last subscriber has the
+ * last message. A lost message fails the run. CPU time includes the broker's.
+ *
+ * <p>At 200 messages per second, a round times 320 messages of 100 B. Latency always uses {@code publish}, so the
+ * difference between Grapevine's bulk and single-call rows shows the variation between clusters. The p99 includes JIT
+ * warm-up: on two cores, a thread that wakes behind a compiler waits for up to 4 ms.
  */
 public final class FanoutBenchmark {
 

@@ -11,6 +11,10 @@ import java.util.Locale;
  * --arrangements 8,8s,80s --publishers subscribers,any --rooms 1000 --bytes 100,1000 --intervals 100,10000"} to change.
  * {@code 8} are members on loopback (Linux only), and {@code 8s} simulated ones. An interval is the milliseconds between a
  * room's messages. {@code --baseline} names the jar or classes of a build to compare with.
+ *
+ * <p>On loopback, the kernel counts the bytes. The simulator counts an upper bound of each frame's size. The warm-up
+ * lasts until the other members have muted every stream: about 12 messages of 100 B, or 4 of 1,000 B. Small and rare
+ * messages cost more, because each has about 56 bytes of framing and is followed by two digests.
  */
 public final class InterestBenchmark {
 

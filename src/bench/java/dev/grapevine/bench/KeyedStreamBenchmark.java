@@ -11,7 +11,14 @@ import org.jspecify.annotations.NullMarked;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Schedulers;
 
-/** Measures the CPU time of a keyed browser stream whose clients follow a few of many keys, and that of WebFlux alone. */
+/**
+ * Measures the CPU time of a keyed browser stream whose clients follow a few of many keys, and that of WebFlux alone.
+ *
+ * <p>With the default arguments, each of 10,000 clients follows one of 1,000,000 keys, for three rounds. One load is
+ * 4,000 messages per second to keys with clients. The other is 30,000 per second, of which 99 % have no client. WebFlux
+ * alone subscribes to the same topic and keeps a sink per key. CPU time includes heartbeats and messages without a
+ * client.
+ */
 @NullMarked
 public final class KeyedStreamBenchmark {
 

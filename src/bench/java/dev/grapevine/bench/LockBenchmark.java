@@ -20,6 +20,13 @@ import java.util.stream.Collectors;
  * -Pbench,peers}. The default arguments are {@code --parts uncontended,contended,held --rule majority --warmups 25
  * --rounds 7 --millis 1000 --locks 5000,16384 --seconds 32}. {@code --options} adds options for the members' JVMs,
  * separated by spaces.
+ *
+ * <p>Without contention, one caller takes and releases one lock at a time, each with a new name. With contention, the
+ * waiters are spread over the processes, and each holds the lock for 50 µs. The smallest share is that of the process
+ * with the fewest acquisitions, so about 32 % is fair. A wait as long as the turn means that a waiter starved.
+ *
+ * <p>Held locks are taken 64 at a time, and kept for longer than the lease times of Grapevine (10 s) and Redisson (30
+ * s). A lock has survived if its release reports no loss. CPU time covers all processes, including Redis.
  */
 public final class LockBenchmark {
 

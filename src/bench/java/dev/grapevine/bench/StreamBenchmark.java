@@ -9,7 +9,18 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Schedulers;
 
-/** Measures browser streams with thousands of clients on one Spring Boot instance: delivery, a reconnect of all, and memory. */
+/**
+ * Measures browser streams with thousands of clients on one Spring Boot instance: delivery, a reconnect of all, and
+ * memory.
+ *
+ * <p>The manual's results use {@code --parts delivery --rounds 3}. The instance has default settings and Actuator's
+ * meters. The clients run in another process, whose member publishes 100 bytes of JSON per second. WebFlux alone sends
+ * the same events from a Reactor sink, without cursors or a buffer. A missing or repeated message or a reset fails the
+ * run.
+ *
+ * <p>{@code --parts reconnect} kills the instance and connects all clients to another, which may reset each client
+ * once. {@code --parts memory} measures the heap that is freed when clients disconnect.
+ */
 @NullMarked
 public final class StreamBenchmark {
 

@@ -12,6 +12,9 @@ import java.util.Locale;
  * choose, in virtual time. Run: {@code mvn -Pbench -Dbench.main=dev.grapevine.bench.TreeBenchmark -Dbench.jvm=-Xmx5g};
  * {@code -Dbench.args="--members 10000 --degree 10 --distances mixed --measured true --publishers 5 --rate 10 --cycles 100
  * --parts steady,churn,failure"} to change.
+ *
+ * <p>{@code --distances} selects the link latency: 0.2 to 0.3 ms ({@code room}), 1 to 9 ms ({@code mixed}), or 20 to 80
+ * ms between three regions ({@code regions}). Messages that are still in flight at the end count as undelivered.
  */
 public final class TreeBenchmark {
 

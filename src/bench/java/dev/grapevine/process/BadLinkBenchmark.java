@@ -17,7 +17,18 @@ import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.NullMarked;
 
-/** Exposes Grapevine and Serf to the same faults of one host's link, and prints a Markdown table. */
+/**
+ * Exposes Grapevine and Serf to the same faults of one host's link, and prints a Markdown table.
+ *
+ * <p>The manual's results use {@code --rounds 3}, each with a new cluster. The benchmark needs Linux, root, and
+ * Debian's iproute2, nftables and serf. Four network namespaces share a bridge, and each runs a member and a Serf agent
+ * with default settings. Only Grapevine also carries a feed: 3 MB/s with the thin link, and otherwise 50 kB/s.
+ *
+ * <p>Removals are counted per observer, including the impaired host. The message delay is the longest time until a
+ * healthy host's message, or a later one, arrives or the fault ends. Serf's messages are two user events per second,
+ * and their delay includes the start of its command-line client. The slowest operation covers messages, writes,
+ * requests and keyed jobs among the healthy members.
+ */
 @NullMarked
 public final class BadLinkBenchmark {
 

@@ -18,6 +18,13 @@ import reactor.core.publisher.Flux;
  *
  * <p>Run: {@code mvn -Pbench -Dbench.main=dev.grapevine.simulation.LargeClusterBenchmark}. The defaults are {@code
  * --members 300 --majority 1 --peers 256 --connections 512 --batch 75 --seed 1}, where a batch of 0 skips the rolling deploy.
+ *
+ * <p>The manual's clusters are {@code --majority 0}, {@code --members 1000 --majority 0 --connections 1500}, the
+ * defaults, and {@code --members 100 --peers 80 --batch 25}, with {@code -Dbench.jvm=-Xmx14g}.
+ *
+ * <p>A deploy starts a batch of members, stops as many once these are ready, and pauses for 10 s. A handover includes
+ * the grace period of the cancelled work. Contenders are sampled from {@code links()}. With majorities, they include
+ * the members that sync for a vote or a retirement.
  */
 @NullMarked
 public final class LargeClusterBenchmark {

@@ -10,9 +10,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * How many sizes of a cluster its users see while it starts. While 2,000 members start, those of Rapid report 4 sizes, those
- * of Memberlist 1,858 and those of ZooKeeper 2,000 (Suresh and others, USENIX ATC 2018). {@code JoinBenchmark} prints the
- * table that stands in docs/benchmarks/cluster.md#members.
+ * How many sizes of a cluster its users see while it starts. While 2,000 members start, those of Rapid report 4 sizes,
+ * those of Memberlist 1,858 and those of ZooKeeper 2,000 (Suresh and others, USENIX ATC 2018). {@code JoinBenchmark}
+ * prints the table that stands in docs/internals/simulations.md#join-bursts.
  */
 @Tag("ci")
 class JoinStormTest {

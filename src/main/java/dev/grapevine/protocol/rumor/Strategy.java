@@ -8,7 +8,7 @@ import java.util.List;
  * Defines how a rumor spreads and when it stops. A simple epidemic ({@link #PUSH}, {@link #PULL}, {@link #PUSH_PULL})
  * continues until all members are expected to have the rumor. In rumor mongering, each member decides independently
  * when spreading is not worthwhile any more. This saves most of the traffic, but occasionally misses a few members (see
- * {@code docs/benchmarks/cluster.md#rumors}). Configuration uses the names returned by {@link #name()}.
+ * {@code docs/internals/simulations.md#rumors}). Configuration uses the names returned by {@link #name()}.
  *
  * @param direction the direction in which rumors travel in a contact
  * @param stop when a member stops spreading a rumor

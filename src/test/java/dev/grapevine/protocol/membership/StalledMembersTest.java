@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A corner of the comparison with plain SWIM that stands in docs/benchmarks/cluster.md#failures: 128 members of which 16 stall for 16 s at
- * a time with a millisecond between.
+ * A corner of the comparison with plain SWIM that stands in docs/internals/simulations.md#failures: 128 members of
+ * which 16 stall for 16 s at a time with a millisecond between.
  */
 @Tag("ci")
 class StalledMembersTest {

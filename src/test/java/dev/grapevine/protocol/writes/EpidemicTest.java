@@ -10,8 +10,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The cores spread a rumor as the published algorithms do: within 3 standard errors of what an independent simulation of these
- * gave. {@code EpidemicBenchmark} does the same with more runs and members; see {@code docs/benchmarks/cluster.md#rumors}.
+ * The cores spread a rumor as the published algorithms do: within 3 standard errors of what an independent simulation
+ * of these gave. {@code EpidemicBenchmark} does the same with more runs and members; see
+ * {@code docs/internals/simulations.md#rumors}.
  */
 @Tag("ci")
 class EpidemicTest {
