@@ -23,6 +23,19 @@
     </developer>
   </developers>
 
+  <!-- Commands beyond those of CONTRIBUTING.md:
+       mvn test -Dtest=NameTest                  one class of any tier with all seeds; -Dgrapevine.full=false reduces them
+       mvn verify -Dgrapevine.brief=false        prints each class, and the stack traces of failures
+       mvn verify -Dmaven.test.redirectTestOutputToFile=false    prints the output of tests
+       mvn verify -Dgrapevine.build=target-25    builds into another directory, for a second JDK in the same tree
+       mvn -Pci verify                           the second tier and the checks
+       mvn -Pnewest-spring verify                uses the newest supported Spring Boot instead of the oldest
+       mvn -Pcoverage verify                     writes target/site/jacoco/index.html; no threshold is enforced
+       mvn -Dquick package                       builds only the jar, into target-quick
+       mvn -f samples -Dquick verify             tests the samples; -Pfull adds their longest tests
+       mvn package antrun:run@released japicmp:cmp@released-api -Dmaven.test.skip    only compares the API with the last release
+       The last release is compiled once from the git history, into target-released. If the history lacks its commit,
+       Maven skips the comparisons, and .ci/run fails. -->
   <properties>
     <!-- The timestamp of all jar entries, for reproducible builds. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
@@ -33,7 +46,8 @@
     <skipTests>false</skipTests>
     <!-- Separate from skipTests, so that a build of the samples can skip only the library's tests. -->
     <grapevine.tests.skip>${skipTests}</grapevine.tests.skip>
-    <!-- The first test tier, which the profiles ci and full replace. CONTRIBUTING.md describes the tiers and tags. -->
+    <!-- The first test tier, which the profiles ci and full replace. CONTRIBUTING.md describes the tiers, and
+         docs/internals/testing.md#tags the tags. -->
     <grapevine.tier>!ci</grapevine.tier>
     <grapevine.excluded-tags>full</grapevine.excluded-tags>
     <!-- Whether tests use all their seeds and their full sizes (TestScale). -->

@@ -12,7 +12,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 
-/** Keeps the tags in line with CONTRIBUTING.md. It reads sources, because some test classes need another class path. */
+/**
+ * Keeps the tags in line with docs/internals/testing.md#tags. It reads sources, because some test classes need another
+ * class path.
+ */
 @NullMarked
 class TestTagsTest {
 
