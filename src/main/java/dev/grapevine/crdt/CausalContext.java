@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Each origin is either active or {@linkplain SettledDots settled}. That affects only the cost: contexts with the same
  * dots are equal.
  *
+ * <p>{@code runs()} and {@code cloud()} list all origins, so they must stay off the path of a call.
+ *
  * @param activeRuns for each active origin, the counter up to which every dot is in the set
  * @param activeCloud the dots beyond those runs; unmodifiable and ordered by origin and counter, with no range adjacent to the
  *     next one or to its origin's run

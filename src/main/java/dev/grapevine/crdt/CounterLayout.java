@@ -11,6 +11,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The layout of a counter's store: each part under its id, and under the empty key the floors, which are the copies
  * that resets made of the parts. A value lists parts in the order of their ids, and siblings merge to their maximum.
+ *
+ * <p>A seal is a sibling with zero totals, because rewriting the part would undo a concurrent drop. The parts of past
+ * starts are not folded into one: an old directory may hold a later version of a part, and only the part's own totals
+ * show how much of it was counted.
+ *
+ * <p>Beyond {@code maxStores}, counters with parts of absent writers are evicted, oldest first. If such a writer
+ * returns and has added meanwhile, its whole part counts again.
  */
 public final class CounterLayout {
 

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A {@linkplain TypedValue#isRenewal renewal} is stored beside the original instead of superseding it. A concurrent
  * removal or write therefore removes the original, and the renewal no longer counts.
+ *
+ * <p>When a key expires with its winner, each member that has the map open removes the losing values immediately. A
+ * member that has not seen them may remove the winner, which would uncover them.
  */
 final class MapExpiry {
 

@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The part of a causal context that belongs to absent writers, in the order of their origins. It rarely changes, so it
  * is immutable, shared by all copies of the context, and compared by its hash.
+ *
+ * <p>An origin is settled unless it is the latest of a present or linked member. Members with the same view therefore
+ * have the same part, whatever writes are in flight.
  */
 public final class SettledDots {
 

@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The leave is announced first, so that other leaving members do not hand their data over to this one. Only a member
  * with data and without a link waits for one, because it dials no seeds after the announcement.
+ *
+ * <p>Until the stop, peers notify this member of deaths and of new members, which it dials. It keeps probing, but sends
+ * a suspicion only to the accused, because the others reject an accuser that is not a member.
  */
 final class LeaveCoordinator {
 

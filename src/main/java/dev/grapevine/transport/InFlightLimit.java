@@ -11,6 +11,9 @@ package dev.grapevine.transport;
  *
  * <p>A delay that stays high is either a queue or a longer route. As in BBR's ProbeRTT, the link is drained to tell
  * them apart. The base delay rises only then, because it would otherwise absorb the link's own queue again and again.
+ *
+ * <p>Nothing overtakes the minimum of 128 KiB: at 256 kbit/s, a burst delays quiet topics and calls by 10 to 50 s.
+ * Links that saturate one bottleneck drain at different times, so their common queue can be about 100 ms longer.
  */
 final class InFlightLimit {
 

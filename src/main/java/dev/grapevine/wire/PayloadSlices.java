@@ -6,6 +6,8 @@ import java.util.List;
 /**
  * Splits the content of a message run into payloads, as zero-copy slices of one array. A run is usually retained and
  * released as a whole, so the slices pin little unaccounted memory.
+ *
+ * <p>Map keys and values are long-lived, so each of them has its own array instead.
  */
 final class PayloadSlices {
 

@@ -7,7 +7,13 @@ import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps the jobs that have lost a worker away from a member whose crash would lose the cluster's data. */
+/**
+ * Keeps the jobs that have lost a worker away from a member whose crash would lose the cluster's data.
+ *
+ * <p>Such a member has unstored data, while no other member that stays is known to have completed its initial sync. A
+ * job waits for up to {@code lastCopyTimeout} after the loss, and at most 5 minutes after the first generation of
+ * shutdowns.
+ */
 final class LastCopyGuard {
 
     /** One shutdown is usually a deploy or a scale-down, after which no other member may come. */

@@ -5,7 +5,13 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.JobPolicy;
 import java.util.List;
 
-/** Decides whether a retry may go to a worker, or waits for a better one. */
+/**
+ * Decides whether a retry may go to a worker, or waits for a better one.
+ *
+ * <p>The best worker can decode the job, is not throttled, and has not failed it, in that order of importance. After a
+ * minute, a retry also takes a worker on which it has failed. It then takes a throttled worker too, if the job is
+ * stored or has used less than half of its attempts.
+ */
 final class RetryRouter {
 
     /** How long a retry waits for a better worker that has no capacity or is unreachable. */

@@ -3,6 +3,8 @@ package dev.grapevine.protocol.calls;
 /**
  * A sender's circuit breaker for one worker. A broken worker fails fast and is therefore always the least busy one.
  * While it is throttled it gets single jobs as probes, and one success restores it.
+ *
+ * <p>While all workers fail, none is throttled: a common cause, such as a database outage, must not slow the recovery.
  */
 final class WorkerHealth {
 

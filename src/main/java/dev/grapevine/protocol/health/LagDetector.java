@@ -7,6 +7,23 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether publishers skip one peer instead of waiting for it. Every burst is paced by its slowest link, so a
  * peer is skipped only if it takes nothing, or is much slower than the others or than the callers.
+ *
+ * <p>A peer that has held up publishers for a second is skipped in any of these cases:
+ *
+ * <ul>
+ *   <li>Its link took nothing, or too little to free capacity, as in a pause or an outage.
+ *   <li>Its link carried less than 32 MiB/s, and was busy four times as long as half of the other links.
+ *   <li>Its link carried less than 4 MiB/s while a {@code publish} call waited for a second, and is the only link or
+ *       slower than another. If no call waited, such a link is lagging but not skipped.
+ * </ul>
+ *
+ * <p>Links are compared by the time for which they await acknowledgements. Outbox sizes would mislead: behind a paced
+ * publisher, every outbox but the slowest is empty, however small the difference.
+ *
+ * <p>A skipped peer fetches busy topics from the retained window, and gets a gap for what is evicted first. In a full
+ * mesh, {@code publishAll} keeps waiting for the only receiver of its topic; a local subscriber counts as another. It
+ * gives up when that peer takes nothing for 5 s more (up to 10 s in all with large messages), or stalls on new
+ * connections too.
  */
 final class LagDetector {
 

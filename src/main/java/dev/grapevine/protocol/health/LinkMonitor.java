@@ -26,6 +26,21 @@ import java.util.function.ToLongFunction;
 /**
  * Derives the {@link LinkState} of each peer from pings and outboxes. Publishers, dials, relays and calls all follow
  * that state. It judges connections, and leaves the verdict on members to the failure detector. Pure.
+ *
+ * <p>A link that carries user traffic is pinged every 500 ms, or less often above 50 links. SWIM alone would reach it
+ * only once per round of all members. With the default settings, a link is:
+ *
+ * <ul>
+ *   <li>lagging if a ping took more than 0.75 s, three of the last twelve were about 0.2 s late, or {@link LagDetector}
+ *       finds that it holds up publishers;
+ *   <li>stalled if nothing arrived for 0.75 s after a ping, or there is no connection;
+ *   <li>relayed if the peer answers only through a third member;
+ *   <li>healthy again 2 to 7 s after the cause has ended. {@link PingTracker} imposes this probation, because a lossy
+ *       link is often fast for a moment.
+ * </ul>
+ *
+ * <p>The timeout grows by twice the smallest round trip, but at most by half, because distance is no fault. A link is
+ * also pinged when its peer dials again or sends a relayed heartbeat, since only that peer may have noticed a stall.
  */
 public final class LinkMonitor {
 

@@ -16,7 +16,16 @@ import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Submits the attempts of the jobs that this member owns, and records their results. */
+/**
+ * Submits the attempts of the jobs that this member owns, and records their results.
+ *
+ * <p>A keyed job starts only while it has the lowest position of its key. The position is its due time, raised above
+ * those of the key's jobs that may have started. A delayed job first announces that it may start. A job that is marked
+ * as running blocks its key, and yields to an earlier job unless it has started.
+ *
+ * <p>An owner sends its pending writes before its own worker starts a job. After a crash, an adopter would otherwise
+ * blame a finished job.
+ */
 final class AttemptScheduler implements JobIndex.Listener {
 
     /** The number of jobs of one lane that are submitted at a time. */

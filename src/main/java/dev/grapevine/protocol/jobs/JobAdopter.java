@@ -20,6 +20,11 @@ import java.util.function.Predicate;
 /**
  * Adopts the due jobs of members that have left or were lost. Each member waits according to its rank for that owner, so
  * the first one that is ready, and of this version, gets them. Two that adopt together agree before either starts a job.
+ *
+ * <p>A leaving owner withdraws its waiting attempts, marks the others as running, and renews its release every second.
+ * Its running jobs are adopted only when the release is 10 s old. If all remaining members have released their jobs and
+ * have no storage, each adopts those whose release is 3 s old. Jobs that are not due stay where they are, so delayed
+ * jobs cost a deploy nothing.
  */
 final class JobAdopter {
 

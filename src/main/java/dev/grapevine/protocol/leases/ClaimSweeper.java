@@ -8,7 +8,12 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 
-/** Removes the entries that are no longer needed, after confirming the highest of their tokens as the floor. */
+/**
+ * Removes the entries that are no longer needed, after confirming the highest of their tokens as the floor.
+ *
+ * <p>In partial-view mode, only a member that has confirmed a claim in the last 10 s does so. The others have no links
+ * to a quorum.
+ */
 record ClaimSweeper(ClaimTable table, LeaseAgenda agenda, Quorum rule) {
 
     private static final long INTERVAL = 10_000_000_000L;

@@ -7,7 +7,14 @@ import dev.grapevine.protocol.leases.LeaseEffect.Reason;
 import dev.grapevine.protocol.leases.LeaseTerms.Quorum;
 import dev.grapevine.protocol.step.Time;
 
-/** A claim that has won, until it is released or lost. It serves one request after another, each with its own token. */
+/**
+ * A claim that has won, until it is released or lost. It serves one request after another, each with its own token.
+ *
+ * <p>The deadline applies on both clocks, because the monotonic clock may stand still in a suspended VM. The release of
+ * a claim marked as held is confirmed unless rivals read this member, so that a stale replica never answers "held".
+ * After the drain, a claim that is still held is replaced by one that expires after the grace period, so that
+ * successors need not wait for a long lease time.
+ */
 final class HeldClaim {
 
     /**

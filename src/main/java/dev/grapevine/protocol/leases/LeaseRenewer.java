@@ -16,6 +16,9 @@ import java.util.Set;
  *
  * <p>0.4.0 ignores heartbeats, and may join at any time. So each claim also has an expiry of its own, and is rewritten
  * before that. The expiry grows with the number of claims, which keeps the rate of those writes constant.
+ *
+ * <p>Under {@code all()}, half of the members confirm a renewal, because an acquisition reads the holder itself. That
+ * ends with the holder's leave, after which it counts only the renewals that all have confirmed.
  */
 final class LeaseRenewer {
 

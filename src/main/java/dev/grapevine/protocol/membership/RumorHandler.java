@@ -15,6 +15,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Validates and applies incoming rumors (SWIM, section 4.2). A stale claim is dropped silently; a claim that a correct
  * member never makes is reported as rejected.
+ *
+ * <p>Table comparisons cover only present members. A peer that returns therefore receives up to 128 tombstones of
+ * members that started and ended in its absence, and reports an open-ended gap for those that it never knew. A member
+ * that started while cut off has nothing to refute, so members that first meet after both have run for 5 s exchange
+ * tombstones too.
+ *
+ * <p>After a tombstone has expired, a returning member can reintroduce the dead member once, for about half a minute.
  */
 final class RumorHandler {
 

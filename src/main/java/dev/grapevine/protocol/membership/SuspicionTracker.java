@@ -31,6 +31,13 @@ import java.util.random.RandomGenerator;
  * <p>Without a link to the member, a verdict from an accuser that is, or recently was, dead locally is forwarded so
  * that the member can refute it, and takes effect only after the minimum suspicion timeout. In partial-view mode the
  * same applies to a verdict that arrives no later than the accusations.
+ *
+ * <p>A proxy that accepts and immediately closes counts as a refusal; a proxy that stays silent looks like a paused
+ * member. If a peer has refuted a refusal, the firewall is probably still there. This node then reports the next
+ * refusal only after another member has.
+ *
+ * <p>In partial-view mode, a node that is cut off accuses all unlinked members together, or it would report a quorum
+ * for minutes. It dials each of them before its verdict.
  */
 final class SuspicionTracker {
 

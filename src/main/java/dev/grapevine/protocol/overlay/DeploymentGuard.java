@@ -21,6 +21,23 @@ import org.jspecify.annotations.Nullable;
  * <p>Linked members pool their <i>lineage</i>, so it outlives partitions and rolling restarts. Members without a common
  * lineage link only if their seeds say so. The lineage is not stored, because a copy of a directory may start another
  * deployment. The side that accepts a connection decides, from the dialler's {@link Affiliation}.
+ *
+ * <p>The dialler is admitted if any of these conditions holds:
+ *
+ * <ul>
+ *   <li>The lineages share a mark.
+ *   <li>The dialler expects this member's id and epoch, as just after two groups have merged.
+ *   <li>One side has the other's address as a literal seed.
+ *   <li>Their seeds resolve to the same addresses, with or without their own, as for groups that started apart.
+ *   <li>This member has no seeds, and the dialler's seeds list it but not the dialler: it is a restarted founder.
+ *   <li>The dialler is starting, its seeds list this member, and more than half of their seed addresses are the same,
+ *       as during a rollout.
+ *   <li>One side is starting, and has listed the other for 1 s or has no other seed.
+ *   <li>Successful lookups have listed the other side during 3 minutes of refusals, so caches have expired.
+ * </ul>
+ *
+ * <p>A node counts as starting until it has a ready peer, or is ready and has had a link. A refusal is
+ * {@code FOREIGN_CLUSTER}, or {@code NOT_READY} if a starting node may be admitted on a later attempt.
  */
 public final class DeploymentGuard {
 

@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  * Applies membership changes to the dial targets, and switches between full mesh and partial-view mode. Partial-view
  * mode starts above {@link OverlaySettings#maxPeers} and ends an eighth below it. The hysteresis keeps a cluster near
  * the threshold from constantly opening and closing links.
+ *
+ * <p>A joiner that knows too few members to switch does so when a peer sends it {@code Keep}. It would otherwise be in
+ * no view.
  */
 final class MemberChangeHandler {
 

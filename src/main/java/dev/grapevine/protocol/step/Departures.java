@@ -8,6 +8,10 @@ import java.util.random.RandomGenerator;
  * {@code System.exit} or fails a liveness probe. Only time tells them apart: deploys pause, whereas such a job ends its
  * worker whenever it runs. So the job backs off, and is given up only after about a day.
  *
+ * <p>An interruption counts if its worker started after the previous interruption. From the fourth on, each counts
+ * and doubles the backoff, and the 32nd ends the job. The deploy of a single member is no exception, because it looks
+ * like a job that ends the older of two members.
+ *
  * @param resumeAt when the job could start again after the last one that counted, in wall-clock milliseconds like the
  *     epoch of an origin
  */

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * Validates anti-entropy frames. All checks run before anything is applied, so a frame is accepted or rejected as a
  * whole. The exception is forged operations, which bear this member's origin but were never issued by it. They are
  * dropped individually, because a correct peer may have received them from a dishonest one.
+ *
+ * <p>Only the impersonated writer can notice a forgery. If a forged operation takes the dot of a later real one, the
+ * other members miss the real one until its writer restarts.
  */
 final class FrameValidator {
 

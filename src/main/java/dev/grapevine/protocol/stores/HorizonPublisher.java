@@ -21,6 +21,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Publishes this member's {@linkplain Horizon horizons} ahead of the eviction of tombstones, and applies those of all
  * members to the open stores. A cluster that empties few stores has no horizons.
+ *
+ * <p>A writer continues under a later epoch if its clock falls behind its horizon, or a new write would count as
+ * removed. Once a writer has stopped or changed its epoch, any member drops the exceptions whose tombstones have all
+ * its writes. Members of 0.3.0 forward horizons but neither publish nor apply them, so a write behind a horizon is
+ * removed by an ordinary operation.
  */
 final class HorizonPublisher {
 

@@ -18,6 +18,11 @@ import org.jspecify.annotations.Nullable;
  * them, and prunes them once all agree. The others follow when they see its context.
  *
  * <p>A member that returns while it is still listed resumes as if it had never been away, so many origins are retained.
+ *
+ * <p>Pruning needs links to all members, and more members present than were lost in the last hour. Custom epochs that
+ * are not timestamps in milliseconds are never pruned. A new member whose clock is behind by thousands of starts counts
+ * as pruned at first, and recovers like a pruned member that returns. If a partition lasts while more than 4,096
+ * writers start elsewhere, the partitioned side contributes only the writes of its present members.
  */
 final class OriginPruner {
 

@@ -22,6 +22,9 @@ import java.util.function.Predicate;
  * Tracks the members that were declared dead for their silence alone. They may only be paused or
  * partitioned, so their credit and their missing messages are kept. A member has <em>terminated</em> once it refuses a
  * connection, leaves, or is replaced.
+ *
+ * <p>In partial-view mode, a publisher that is declared dead may be taken for killed. Its missing messages are then a
+ * gap, even if it returns.
  */
 final class SilentMembers {
 

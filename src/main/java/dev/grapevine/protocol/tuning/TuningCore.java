@@ -30,6 +30,12 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>This is a pure, single-threaded state machine.
+ *
+ * <p>Loss is the share of successful probes that needed an indirect probe. Retransmission requests do not count,
+ * because a member that was paused requests everything. Loss never makes a member give up sooner.
+ *
+ * <p>Half of the gossip budget is for membership updates, and half for writes. Urgent updates may exceed the budget,
+ * and later rounds make up for that.
  */
 public final class TuningCore {
 

@@ -1,4 +1,16 @@
-/** Internal: leases and scheduled tasks, built on replicated maps and their confirmed operations. */
+/**
+ * Internal: leases and scheduled tasks, built on replicated maps and their confirmed operations.
+ *
+ * <ul>
+ *   <li>{@code LeaseLoop} runs the core of leases on the event loop.
+ *   <li>{@code LeaseRequest} keeps the holder's deadline. {@code LeasedWork} cancels its work, and delays the release
+ *       until that has settled.
+ *   <li>{@code ProtectedBranches} shields the branches of {@code Lease.protect} from cancellation.
+ *   <li>{@code OnceCall} marks a name under its lease.
+ *   <li>{@code TaskRunner} runs a scheduled task, {@code RunPlan} selects the planned time, {@code RunHistory} records
+ *       the runs, and {@code TaskTrigger} passes on {@code runNow}.
+ * </ul>
+ */
 @NullMarked
 package dev.grapevine.runtime.lease;
 

@@ -15,6 +15,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Silence is counted in timer ticks of the local event loop rather than in elapsed time. No ticks occur while this
  * process is paused, so a local pause is not blamed on the peer.
+ *
+ * <p>By default an idle link carries one probe every 4 s, the least that lets a peer pause for 12 s and keep its links.
  */
 final class KeepAlive {
 

@@ -3,7 +3,13 @@ package dev.grapevine.transport.rsocket;
 import dev.grapevine.transport.LaneScheduler;
 import java.util.function.LongSupplier;
 
-/** Reports, at a limited rate, that successive reads of a connection end within a frame. */
+/**
+ * Reports, at a limited rate, that successive reads of a connection end within a frame.
+ *
+ * <p>On a thin link, pings and refutations wait behind the backlog. The receiver therefore sends an unsolicited
+ * KEEPALIVE with one byte of data every 200 ms while bytes arrive. At both ends, this progress answers probes,
+ * postpones a verdict on the peer and prevents a stall.
+ */
 final class ProgressReporter {
 
     private final LongSupplier nanos;

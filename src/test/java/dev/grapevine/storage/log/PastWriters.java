@@ -34,6 +34,9 @@ import org.jspecify.annotations.NullMarked;
 /**
  * The state that many restarts leave behind, as a backup. Each past member has written to the stores of jobs, leases,
  * once-only names, task runs and the census, and to every store that is added here.
+ *
+ * <p>Over sockets, start the first member on the directory of {@code writeTo}. The backup has no horizons, and no
+ * census entries of lost members.
  */
 @NullMarked
 public final class PastWriters {

@@ -11,6 +11,9 @@ import java.util.TreeMap;
 
 /**
  * Tracks which origins are current members, including this one, and decides whose hidden values this member may remove.
+ *
+ * <p>In a map, even the writer waits 30 to 60 s before it removes an expired value, because a stall or an undetected
+ * partition may delay a touch. A minority keeps the values that a missing member had for at least a week.
  */
 public final class WriterRegistry {
 

@@ -18,6 +18,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only the first peers of a new member set where streams start. An unknown stream that a later peer advertises began
  * while this member was present, and so starts with its first message.
+ *
+ * <p>In partial-view mode a new member starts where its first neighbours were at its start, and at least half a second
+ * before they saw it. It therefore also receives earlier messages that reach them late. Messages carry no time, so a
+ * later start could skip some that it is owed. If it starts during a partition, it may miss, without a gap, what was
+ * published before its first neighbours saw it.
  */
 final class DigestHandler {
 

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Unlike in the paper, each publisher has its own tree. It is thus a shortest-path tree, and concurrent publishers
  * cannot prune each other's links. Critical streams flood all links and do not affect the tree.
+ *
+ * <p>Each direction of a link is eager or lazy independently, so messages that cross cannot disconnect a member. Links
+ * are not swapped for shorter ones (X-BOT, Leitao et al. 2012), because some of ten links are short anyway.
  */
 public final class BroadcastTree {
 

@@ -10,6 +10,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>In a <em>full mesh</em>, the initial mode, a publisher sends to every member and repairs its own streams. In
  * <em>partial-view mode</em> messages are forwarded along a broadcast tree, and any neighbour can repair them.
+ *
+ * <p>In partial-view mode every member receives all messages, regardless of zones and subscribers, and no stream
+ * becomes idle. A member retains another {@code retainedBytes} of other members' messages. Messages from before a
+ * switch of modes remain with their publisher alone.
  */
 public final class Topology {
 
