@@ -14,7 +14,7 @@ import javax.xml.parsers.ParserConfigurationException;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Generates the plots and the marked tables of the benchmark pages from the {@link Recording recordings} in
+ * Generates the plots and the marked tables of the benchmark page from the {@link Recording recordings} in
  * {@code docs/benchmarks/results}. Run: {@code mvn -Pbench -Dbench.main=dev.grapevine.bench.BenchmarkReport}.
  */
 @NullMarked
@@ -32,9 +32,6 @@ public final class BenchmarkReport {
     private static final String JOBS = "Thousand jobs/s";
     private static final String PUTS = "ms for puts by one";
     private static final String UPDATES = "ms for updates by all";
-
-    /** Ends the name of another build in a recording. The pages describe only the current one. */
-    private static final String BASELINE = " baseline";
 
     /** The smallest ratio that is shown as 1.0. */
     private static final double PARITY = 0.995;
@@ -56,7 +53,6 @@ public final class BenchmarkReport {
     public static void main(String[] args) throws Exception {
         BenchmarkReport report = new BenchmarkReport();
         report.summary();
-        report.details();
         report.throughputPlot();
     }
 
@@ -164,37 +160,11 @@ public final class BenchmarkReport {
         plot.write(PAGES.resolve("throughput.svg"));
     }
 
-    private void details() throws IOException {
-        Path messages = PAGES.resolve("messages.md");
-        String cpu = "CPU µs per message of 100 B";
-        replace(messages, "three", bySystem(three, "3p: ", SMALL, LARGE, cpu, P50, P99));
-        replace(messages, "eight", bySystem(eight, "8p: ", SMALL, LARGE, cpu, P50, P99));
-        Path jobs = PAGES.resolve("requests-and-jobs.md");
-        replace(jobs, "requests", bySystem(calls, "", "p50 µs", "p99 µs", REQUESTS, "CPU µs per request"));
-        replace(jobs, "jobs", bySystem(calls, "", JOBS, "CPU µs per job"));
-        replace(PAGES.resolve("state.md"), "maps", bySystem(maps, "", PUTS, UPDATES));
-    }
-
     private static List<List<String>> byPeer(String title, List<Comparison> comparisons) {
         List<List<String>> rows =
                 new ArrayList<>(List.of(row(title, comparisons.get(0).peers())));
         comparisons.forEach(each ->
                 rows.add(row(each.label(), each.peers().stream().map(each::cell).toList())));
-        return rows;
-    }
-
-    private List<List<String>> bySystem(Recording run, String prefix, String... figures) {
-        List<List<String>> rows = new ArrayList<>(List.of(row("System", List.of(figures))));
-        for (String system : run.systems(prefix + figures[0])) {
-            if (system.endsWith(BASELINE)) {
-                continue;
-            }
-            rows.add(row(
-                    name(run, system),
-                    List.of(figures).stream()
-                            .map(figure -> range(run.rounds(prefix + figure, system), 3))
-                            .toList()));
-        }
         return rows;
     }
 
