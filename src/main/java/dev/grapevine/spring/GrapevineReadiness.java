@@ -18,6 +18,9 @@ import reactor.core.publisher.Mono;
  * returned. In a rolling deployment, the orchestrator therefore does not stop the next old instance until this one has
  * its maps, regardless of health groups and of whether the actuator is present. The web server runs meanwhile and
  * answers health checks.
+ *
+ * <p>A shutdown during the initial sync skips the runners, and {@code SpringApplication.run} throws
+ * {@code AbandonedRunException}.
  */
 final class GrapevineReadiness implements ApplicationRunner, Ordered {
 
@@ -62,7 +65,6 @@ final class GrapevineReadiness implements ApplicationRunner, Ordered {
         if (Mocks.isMock(grapevine) || grapevine.initialSync().isReady()) {
             return Mono.empty();
         }
-        LOG.info("Waiting for the Grapevine node's initial sync before accepting traffic");
         return grapevine.ready();
     }
 }

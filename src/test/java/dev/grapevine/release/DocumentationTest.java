@@ -159,8 +159,8 @@ class DocumentationTest {
     }
 
     private static List<Path> pages() {
-        List<Path> pages =
-                new ArrayList<>(List.of(Path.of("README.md"), Path.of("CONTRIBUTING.md"), Path.of("RELEASING.md"), Path.of("CHANGELOG.md")));
+        List<Path> pages = new ArrayList<>(List.of(
+                Path.of("README.md"), Path.of("CONTRIBUTING.md"), Path.of("RELEASING.md"), Path.of("CHANGELOG.md")));
         files("docs", "samples").stream()
                 .filter(file -> file.toString().endsWith(".md"))
                 .forEach(pages::add);

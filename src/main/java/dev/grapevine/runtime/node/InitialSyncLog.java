@@ -4,30 +4,35 @@ import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.protocol.stores.ReadinessCondition;
 import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.InitialSync.Stage;
-import java.util.HashSet;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs what delays the initial sync, and its timeout. Confined to the event loop. */
+/** Logs what delays the initial sync, and its outcome. Confined to the event loop. */
 final class InitialSyncLog {
 
     private static final Logger log = LoggerFactory.getLogger(NodeLog.class);
 
-    /** A start that takes less is not logged. */
-    private static final long QUIET_NANOS = 1_000_000_000L;
+    /** A shorter wait is part of a healthy start, and is not logged. */
+    static final Duration QUIET_WAIT = Duration.ofSeconds(3);
 
     private final LongSupplier nanos;
     private final Supplier<String> node;
     private final IntSupplier members;
-    private final Set<String> logged = new HashSet<>();
+    private final Map<ReadinessCondition, Duration> waited = new EnumMap<>(ReadinessCondition.class);
+    private final Set<ReadinessCondition> logged = EnumSet.noneOf(ReadinessCondition.class);
     private @Nullable InitialSync current;
-    private long began;
+    private long countedUntil;
     private boolean refused;
 
     InitialSyncLog(LongSupplier nanos, Supplier<String> node, IntSupplier members) {
@@ -40,24 +45,57 @@ final class InitialSyncLog {
         return refused;
     }
 
-    /** Logs the unmet conditions whenever they include a new one. */
+    /** Logs each condition once, when the node has waited long enough for it. */
     void tick() {
-        if (current != null
-                && !current.isReady()
-                && nanos.getAsLong() - began >= QUIET_NANOS
-                && logged.addAll(current.unmetConditions())) {
-            log.info("{}: not ready yet; unmet conditions: {}", node.get(), current.unmetConditions());
+        countWait();
+        for (ReadinessCondition condition : unmet()) {
+            if (waited.getOrDefault(condition, Duration.ZERO).compareTo(QUIET_WAIT) >= 0 && logged.add(condition)) {
+                String advice = advice(condition);
+                if (advice != null) {
+                    log.info("{}: not ready yet; {}", node.get(), advice);
+                }
+            }
         }
     }
 
-    void changed(InitialSync changed) {
-        if (current == null) {
-            began = nanos.getAsLong();
+    private void countWait() {
+        long now = nanos.getAsLong();
+        for (ReadinessCondition condition : unmet()) {
+            waited.merge(condition, Duration.ofNanos(now - countedUntil), Duration::plus);
         }
+        countedUntil = now;
+    }
+
+    private List<ReadinessCondition> unmet() {
+        if (current == null || current.isReady()) {
+            return List.of();
+        }
+        List<String> labels = current.unmetConditions();
+        return Stream.of(ReadinessCondition.values())
+                .filter(condition -> labels.contains(condition.label()))
+                .toList();
+    }
+
+    private static @Nullable String advice(ReadinessCondition condition) {
+        return switch (condition) {
+            case STARTED, VOTE -> null; // they end by themselves within QUIET_WAIT
+            case ACCEPTED, STORED_STATE -> null; // they have lines of their own
+            case SEEDS ->
+                "waiting for its seeds to answer. Check the seeds (grapevine.seeds), and that their port is open";
+            case GRACE_PERIOD ->
+                "waiting for a running cluster to find this node. That is normal for the first members. Otherwise, check the seeds (grapevine.seeds)";
+            case DATA ->
+                "copying the cluster's state. If that state is small, check the other members' load and network";
+            case LOST_SOURCE ->
+                "lost the member from which it was copying the state. Check that member and its network";
+            case COMPLETE_SOURCE -> "the members that it has reached are waiting for data themselves. See their logs";
+            case MEMBERS -> "connecting to the other members. Check that all of them can reach each other's port";
+        };
+    }
+
+    void changed(InitialSync changed) {
+        countWait();
         Stage before = current == null ? Stage.SEEKING : current.stage();
-        boolean foundNobody = before == Stage.SEEKING
-                && current != null
-                && current.unmetConditions().contains(ReadinessCondition.GRACE_PERIOD.label());
         current = changed;
         refusalsChanged(changed.refusals());
         if (changed.stage() == before) {
@@ -75,8 +113,10 @@ final class InitialSyncLog {
                     changed.unmetConditions());
         } else if (before == Stage.TIMED_OUT && changed.stage() == Stage.COMPLETE) {
             log.info("{}: initial sync completed after its timeout", node.get());
-        } else if (foundNobody && changed.stage() == Stage.COMPLETE && members.getAsInt() <= 1) {
-            log.info("{}: found no peer within readyGracePeriod; ready with only its own data", node.get());
+        } else if (changed.stage() == Stage.COMPLETE && members.getAsInt() > 1) {
+            log.info("{}: ready, in a cluster of {} members", node.get(), members.getAsInt());
+        } else if (changed.stage() == Stage.COMPLETE) {
+            log.info("{}: ready as the only member; it has found no other so far", node.get());
         }
     }
 

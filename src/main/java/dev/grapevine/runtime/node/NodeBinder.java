@@ -108,7 +108,7 @@ public final class NodeBinder {
         Origin origin = Objects.requireNonNullElseGet(node.storage().origin(), self::newOrigin);
         status.becomeBound(resources, () -> self.describe(origin, address));
         Member described = self.member();
-        node.log().named(config.cluster(), described);
+        node.log().bound(config.cluster(), described);
         node.log()
                 .checkLimits(
                         config.settings().overlay().maxPeers(),

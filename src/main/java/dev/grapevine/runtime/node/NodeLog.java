@@ -60,9 +60,10 @@ final class NodeLog {
         this.refusals = new RefusalLog(nanos, line -> log.warn("{}: {}", node, LogSanitizer.sanitize(line)));
     }
 
-    /** Adds the member's name to the prefix. */
-    void named(String cluster, Member self) {
+    /** Adds the member's name to the prefix, and logs its address. */
+    void bound(String cluster, Member self) {
         node = cluster + "/" + self.name();
+        log.info("{}: starting; other members can connect to {}", node, self.address());
     }
 
     /** Returns the prefix of the node's log lines. */
@@ -121,7 +122,8 @@ final class NodeLog {
                 }
             }
             case JOINED -> log.info("{}: joined the cluster", node);
-            default -> log.info("{}: {}", node, state);
+            case LEFT -> log.info("{}: leaving the cluster", node);
+            default -> log.debug("{}: join state {}", node, state);
         }
     }
 

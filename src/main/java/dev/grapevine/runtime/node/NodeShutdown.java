@@ -338,7 +338,7 @@ public final class NodeShutdown {
         summary.lost(node.views().topics().unconsumed(), "messages not yet consumed");
         node.acknowledgements().close();
         summary.lost(hook.lostEvents().getAsLong(), "shared events");
-        String line = node.log().node() + ": stopped in " + elapsed() / 1_000_000 + " ms; " + summary;
+        String line = node.log().node() + ": stopped in " + elapsed() / 1_000_000 + " ms" + summary.details();
         if (!summary.isClean()) {
             log.warn("{}", line);
         } else if (status.bound() != null) {

@@ -39,9 +39,12 @@ final class ShutdownSummary {
         return interrupted.isEmpty() && !hasAlarmingLoss;
     }
 
-    @Override
-    public synchronized String toString() {
-        return "handed over: " + list(handedOver) + "; interrupted: " + list(interrupted) + "; may be lost: "
+    /** Returns the end of the log line. Operators search for its labels, so a healthy stop omits those of faults. */
+    synchronized String details() {
+        if (isClean()) {
+            return handedOver.isEmpty() ? "" : ", after handing over " + String.join(" and ", handedOver);
+        }
+        return "; handed over: " + list(handedOver) + "; interrupted: " + list(interrupted) + "; may be lost: "
                 + list(lost);
     }
 

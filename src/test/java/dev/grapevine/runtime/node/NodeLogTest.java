@@ -16,11 +16,14 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.replicated.InitialSync;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 class NodeLogTest {
@@ -39,7 +42,8 @@ class NodeLogTest {
         appender.start();
         logger.addAppender(appender);
         logger.setLevel(Level.INFO);
-        log.named("shop", SELF);
+        log.bound("shop", SELF);
+        appender.list.clear();
     }
 
     @AfterEach
@@ -129,22 +133,47 @@ class NodeLogTest {
                 .containsExactly(
                         "WARN shop/till-1: not ready because the cluster refuses this node: [a: expired]. To start without the"
                                 + " cluster's data, set readyWhenRefused (grapevine.maps.ready-when-refused)",
-                        "INFO shop/till-1: refusals no longer delay readiness");
+                        "INFO shop/till-1: refusals no longer delay readiness",
+                        "INFO shop/till-1: ready as the only member; it has found no other so far");
     }
 
     @Test
-    void aSlowStartLogsEachUnmetConditionOnce() {
-        syncChanged(Filling.SEEKING, "seeds");
-        log.tick();
-        nanos += 1_000_000_000L;
-        for (String condition : List.of("grace-period", "grace-period", "vote")) {
-            syncChanged(Filling.SEEKING, condition);
-            log.tick();
-        }
+    void aShortWaitIsNotLoggedEvenAfterALongOne() {
+        waitFor("seeds", Duration.ofMillis(100));
+        waitFor("grace-period", Duration.ofSeconds(5));
+        waitFor("seeds", Duration.ofMillis(100));
+        waitFor("members", Duration.ofMillis(100));
+        waitFor("vote", Duration.ofSeconds(2));
+
         assertThat(lines())
                 .containsExactly(
-                        "INFO shop/till-1: not ready yet; unmet conditions: [grace-period]",
-                        "INFO shop/till-1: not ready yet; unmet conditions: [vote]");
+                        "INFO shop/till-1: not ready yet; waiting for a running cluster to find this node. That is normal for the first members. Otherwise, check the seeds (grapevine.seeds)");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "seeds, Check the seeds",
+        "data, load and network",
+        "lost-source, Check that member",
+        "complete-source, See their logs",
+        "members, can reach each other"
+    })
+    void aWaitThatLastsIsLoggedOnceWithItsRemedy(String condition, String remedy) {
+        waitFor(condition, InitialSyncLog.QUIET_WAIT.minusNanos(1));
+        waitFor("grace-period", Duration.ofSeconds(1));
+        assertThat(lines()).isEmpty();
+
+        waitFor(condition, Duration.ofNanos(1));
+        assertThat(lines()).singleElement().asString().contains("not ready yet", remedy);
+
+        waitFor(condition, Duration.ofMinutes(1));
+        assertThat(lines()).hasSize(1);
+    }
+
+    private void waitFor(String condition, Duration time) {
+        syncChanged(Filling.SEEKING, condition);
+        nanos += time.toNanos();
+        log.tick();
     }
 
     private void syncChanged(Filling progress, String... unmet) {
@@ -152,10 +181,10 @@ class NodeLogTest {
     }
 
     @Test
-    void aNodeThatIsFilledInTimeSaysNothing() {
+    void aTimelySyncLogsOnlyThatTheNodeIsReady() {
         syncChanged(new Filling(Filling.Stage.FILLING, List.of("carts"), 5, 9));
         syncChanged(Filling.FILLED);
-        assertThat(lines()).isEmpty();
+        assertThat(lines()).containsExactly("INFO shop/till-1: ready as the only member; it has found no other so far");
     }
 
     @Test
