@@ -15,7 +15,8 @@ import java.util.function.UnaryOperator;
  * The protocol settings of a node.
  *
  * @param tickInterval the timer resolution, which bounds how late a deadline is noticed; default 50 ms. A node that is
- *     idle, or only publishes in a full mesh, ticks once per second or when a deadline is due
+ *     idle, or only publishes in a full mesh, ticks once per second or when a deadline is due.
+ *     At most a quarter of {@code probeInterval}
  * @param joinQuiet the quiet time for batching join events; default 100 ms, and zero disables batching. The joins of a
  *     burst are emitted together once none has arrived for this time multiplied by the bit length of their number, and
  *     after at most 32 times this time

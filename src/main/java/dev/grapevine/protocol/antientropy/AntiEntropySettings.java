@@ -12,7 +12,8 @@ import java.time.Duration;
  *     default 256 KiB
  * @param logBytes memory budget, shared by all stores, for the operation logs used for incremental repair. The oldest
  *     operations of the largest log are evicted first, and operations that all peers have are trimmed earlier. A peer
- *     that lacks removed operations receives a state transfer; default 16 MiB
+ *     that lacks removed operations receives a state transfer; default 16 MiB.
+ *     The logs take at most an eighth of the state budget
  * @param syncInterval interval between comparisons of a store with a random peer while there are differences; default 1
  *     s
  * @param maxSyncInterval limit up to which that interval doubles while the replicas are equal; default 10 s. Both

@@ -28,6 +28,8 @@ public sealed interface AntiEntropyFrame extends Frame
     /**
      * The maximum number of origins in a causal context. With as many ranges, it takes at most 880 KiB and so fits in a
      * frame.
+     * The writes of further origins are not applied, and are counted as {@code CONTEXT_OVERFLOW}. Pruning of departed
+     * origins begins at half of this number.
      */
     int MAX_ORIGINS = 16_384;
 

@@ -26,7 +26,7 @@ public record Demand(long window, long leaseMillis, boolean strict) {
     /** The longest lease. */
     public static final long MAX_LEASE_MILLIS = 3_600_000;
 
-    /** The most topics on which one member can have subscribers with backpressure. */
+    /** The most topics on which one member can have subscribers with backpressure. A further subscription fails. */
     public static final int MAX_TOPICS = 4_096;
 
     /** The heap taken by a stored batch, beyond its messages. */

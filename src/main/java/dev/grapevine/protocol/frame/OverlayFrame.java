@@ -10,10 +10,10 @@ import java.util.List;
  */
 public sealed interface OverlayFrame extends Frame {
 
-    /** The maximum length of a random walk, counting the hops taken and those remaining. */
+    /** The maximum length of a random walk, in hops taken and remaining. A longer walk is rejected. */
     int MAX_STEPS = 16;
 
-    /** The maximum number of members in a shuffle sample. */
+    /** The maximum number of members in a shuffle sample. A larger sample is rejected. */
     int MAX_SAMPLE = 64;
 
     @Override

@@ -26,7 +26,7 @@ import java.util.List;
  */
 public final class HealthCore {
 
-    /** The maximum number of members whose failures are tracked. */
+    /** The maximum number of members whose failures are tracked. The most stable one is evicted. */
     public static final int MAX_WATCHED = 256;
 
     /** Ordered by last failure, oldest first. */

@@ -10,8 +10,10 @@ import java.time.Duration;
  * (its connection is lost and then refused), a hung process is detected in about 5 to 10 s in a small cluster, and a
  * pause of 3 s is tolerated.
  *
- * @param probeInterval the interval between probes (SWIM's protocol period); default 1 s
- * @param probeTimeout the timeout of a direct probe, after which indirect probes are sent; default 400 ms
+ * @param probeInterval the interval between probes (SWIM's protocol period); default 1 s.
+ *     At least four times {@code tickInterval}
+ * @param probeTimeout the timeout of a direct probe, after which indirect probes are sent; default 400 ms.
+ *     Less than {@code probeInterval}
  * @param indirectProbes the number of members that are asked to probe indirectly (SWIM's k); default 3
  * @param suspicionMultiplier Lifeguard's alpha: the minimum suspicion timeout is alpha x max(2, log10 n) x
  *     {@code probeInterval}; default 2

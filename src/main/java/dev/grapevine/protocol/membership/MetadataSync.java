@@ -26,7 +26,7 @@ final class MetadataSync {
     /** The maximum number of in-flight requests. Other fetches wait until one is answered or times out. */
     static final int MAX_IN_FLIGHT = 64;
 
-    /** The maximum number of in-flight requests per peer. */
+    /** The maximum number of in-flight requests per peer. Beyond it, another peer is asked. */
     static final int MAX_AT_PEER = 16;
 
     /**

@@ -37,7 +37,8 @@ import java.util.random.RandomGenerator;
  * refusal only after another member has.
  *
  * <p>In partial-view mode, a node that is cut off accuses all unlinked members together, or it would report a quorum
- * for minutes. It dials each of them before its verdict.
+ * for minutes. It dials each of them before its verdict. In single simulations of up to 200 members, it lost its
+ * quorum after 20 to 30 s, and the verdicts took another 17 s per hundred members.
  */
 final class SuspicionTracker {
 

@@ -25,7 +25,7 @@ import java.util.random.RandomGenerator;
  */
 final class PartialView {
 
-    /** The maximum number of on-demand dials in flight. */
+    /** The maximum number of on-demand dials in flight. Further members are not dialled. */
     static final int MAX_ASKED = 32;
 
     /** The idle timeout when there are too many links. It lets the peer receive the initial frames. */

@@ -15,7 +15,9 @@ final class PeerRateLimiter {
     /** The cost of a request that may evict a neighbour. */
     static final int REQUEST = 8;
 
+    /** The burst per peer. A frame beyond the rate is rejected as {@code TOO_MANY_REQUESTS}. */
     private static final int CAPACITY = 64;
+
     private static final long NANOS_PER_TOKEN = 125_000_000L;
 
     private static final class Account {

@@ -16,11 +16,12 @@ import java.time.Duration;
  * @param activeView the number of neighbours, which is a symmetric relation; default 10
  * @param passiveView the number of members kept as replacements for neighbours; default 60
  * @param activeWalk the number of hops of a shuffle, and of a join before a node accepts the new member as a neighbour
- *     (ARWL); default 6
- * @param passiveWalk the number of remaining hops at which a join is added to a passive view (PRWL); default 3
+ *     (ARWL); default 6. From 1 to 15
+ * @param passiveWalk the number of remaining hops at which a join is added to a passive view (PRWL); default 3.
+ *     From 1 to {@code activeWalk}
  * @param shuffleActive the maximum number of neighbours in a shuffle; default 3
  * @param shufflePassive the maximum number of passive members in a shuffle; default 4, which gives a sample of 8
- *     including the sender
+ *     including the sender. The sample can have at most 64 members
  * @param shuffleInterval the interval at which a node shuffles its passive view and confirms its neighbours; default 30
  *     s, shortened by up to half by jitter. The paper specifies no interval
  * @param renewInterval the interval at which a node asks a random present member to become a neighbour even if its view

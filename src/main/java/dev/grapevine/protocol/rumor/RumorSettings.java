@@ -8,9 +8,10 @@ import java.time.Duration;
  * Limits and timing of the gossip that spreads writes as rumors.
  *
  * @param strategy how rumors spread and when they stop; default {@link Strategy#RUMOR_MONGERING}
- * @param fanout number of peers that each member contacts per round; default 1
+ * @param fanout number of peers that each member contacts per round; default 1. From 1 to 16
  * @param interval duration of a round; default 100 ms
- * @param restInterval how often a member without active rumors polls others, if its strategy pulls; default 500 ms
+ * @param restInterval how often a member without active rumors polls others, if its strategy pulls; default 500 ms.
+ *     At least {@code interval}
  * @param maxRumors maximum number of active rumors; default 4,096. At the limit, the least recently sent one is evicted
  * @param maxBytes maximum total size of the active rumors, counting {@value #OVERHEAD_BYTES} bytes of overhead for
  *     each; default 4 MiB. A larger rumor is rejected

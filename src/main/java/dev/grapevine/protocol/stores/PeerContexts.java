@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerContexts {
 
-    /** Maximum number of peers tracked. */
+    /** Maximum number of peers tracked. The oldest is evicted. */
     static final int MAX_PEERS = 16;
 
     /**

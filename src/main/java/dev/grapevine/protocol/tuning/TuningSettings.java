@@ -13,7 +13,7 @@ package dev.grapevine.protocol.tuning;
  * @param topicBytesPerSecond the budget of this node for topic traffic other than the messages themselves, an eighth
  *     for digests and the rest for retransmissions; default 0, which is unlimited. Chunks of large messages, which
  *     every receiver fetches, and the initial digests on a new link are not counted. If the budget is below the rate at
- *     which published data is lost, peers fall behind and eventually see gaps
+ *     which published data is lost, peers fall behind and eventually see gaps. A budget must be at least 16 KiB
  */
 public record TuningSettings(boolean adaptive, long bytesPerSecond, long topicBytesPerSecond) {
 

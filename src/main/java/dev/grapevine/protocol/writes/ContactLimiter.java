@@ -16,7 +16,7 @@ final class ContactLimiter {
      */
     static final int MAX_PER_PEER = 4;
 
-    /** Contacts that all peers together may initiate per round. */
+    /** Contacts that all peers together may initiate per round. Further ones are {@code TOO_MANY_REQUESTS}. */
     static final int MAX_TOTAL = 256;
 
     private static final class Account {

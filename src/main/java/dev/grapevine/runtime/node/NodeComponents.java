@@ -46,6 +46,8 @@ public record NodeComponents(
         CallRuntime calls,
         NodeStorage storage) {
 
+    // Beyond either limit of calls in flight, a call fails. They apply separately to writes, publish calls, critical
+    // messages, and publish calls that wait for backpressure or behind a large message.
     private static final int MAX_CALLS = 65_536;
     private static final long MAX_CALL_BYTES = 64 << 20;
 

@@ -32,7 +32,10 @@ public final class CreditLedger {
 
     static final long PROBE_NANOS = 250_000_000L;
 
-    /** Two priorities for each topic with backpressure, and some streams that default subscribers pause. */
+    /**
+     * Two priorities for each topic with backpressure, and some streams that default subscribers pause. Further grants
+     * are rejected as {@code TOO_MANY_STREAMS}.
+     */
     static final int MAX_GRANTS_PER_PEER = 2 * Demand.MAX_TOPICS + 1_024;
 
     /** More batches than fit into a window; only flows that are exempt from a grant get this far ahead. */

@@ -42,7 +42,7 @@ public final class Limits {
      */
     public static final int CHUNKS_IN_FLIGHT = 4;
 
-    /** Maximum concurrent inbound transfers. */
+    /** Maximum concurrent inbound transfers. Further transfers wait. */
     public static final int TRANSFERS = 8;
 
     /** Maximum concurrent transfers from one peer. */
@@ -138,7 +138,10 @@ public final class Limits {
     /** The rate limit for digests sent more often than configured, unless a budget sets one. */
     static final long QUICK_DIGEST_BYTES_PER_SECOND = 64 << 10;
 
-    /** Maximum unlinked peers whose start positions are kept; the one unlinked longest is evicted first. */
+    /**
+     * Maximum unlinked peers whose start positions are kept; the one unlinked longest is evicted first. If it returns
+     * with the same epoch, messages may be duplicated or start at the live position.
+     */
     public static final int UNLINKED_PEERS = 4096;
 
     /** Removed members whose start positions are kept; {@linkplain Topology#maxDeparted more} in a larger cluster. */
@@ -218,7 +221,7 @@ public final class Limits {
     /** The same limit for all subscriptions together. What does not fit is requested again. */
     public static final long REPLAY_TAILS_BYTES = 16L << 20;
 
-    /** Maximum publishers that a message of a causal topic lists as dependencies. */
+    /** Maximum publishers that a causal message lists as dependencies. Later messages list the less recent ones. */
     public static final int CAUSES = 1024;
 
     /** One message in this many lists all dependencies, for receivers that lost the messages in between. */
