@@ -105,6 +105,9 @@ public interface Grapevine extends AutoCloseable {
      *   <li>enough members to make up {@code expectedMembers}, and every member that stopped after them.
      * </ul>
      *
+     * <p>In partial-view mode, a node whose seeds name only starting nodes can become ready without data if it has no
+     * link to a node that the cluster has refused.
+     *
      * @return a {@code Mono} that completes after the initial sync, when no peer is found within
      *     {@code AntiEntropySettings.readyGracePeriod} (5 s), or after {@code readyTimeout} (2 min); see
      *     {@link #initialSync()}. It never completes before {@link #join()}, and fails with
@@ -170,6 +173,14 @@ public interface Grapevine extends AutoCloseable {
      * and its topic handlers, and subscribers that acknowledge or apply backpressure, take no further messages from other
      * members.
      *
+     * <p>Without acknowledgements, the node does not see messages inside operators such as {@code flatMap}, and does
+     * not wait for a subscriber that stalls.
+     *
+     * <p>Under {@code majority()}, locks and scheduled runs keep their leases while a majority answers. This node
+     * counts toward that majority if the cluster had at most {@code expectedMembers}, until another member joins. If
+     * all members have left, most must still be draining. A member without work stops immediately, so the last work may
+     * then lose its lease after 8.5 s.
+     *
      * @return a {@code Mono} that completes when the handlers and calls have ended, or have been cancelled at the timeout
      */
     default Mono<Void> drain() {
@@ -181,6 +192,19 @@ public interface Grapevine extends AutoCloseable {
      * over any writes made since leaving, completes all streams, and releases the port and threads. This method is idempotent.
      *
      * <p>Stopping usually takes milliseconds, and at most the {@linkplain GrapevineBuilder#shutdownTimeout shutdown timeout}.
+     *
+     * <p>A stopped node cannot be restarted. Besides the drain, these waits can delay the stop:
+     *
+     * <ul>
+     *   <li>A leader waits for the grace period of its cancelled work, unless it is alone. Work that is cancelled at
+     *       the end of the drain adds no wait: the other members wait before they take its lease.
+     *   <li>A node that has published waits up to {@code handOverTimeout} for paused or unreachable members. If it
+     *       reaches some members, it waits only 6 s for those that it had already lost.
+     *   <li>A member on a slow link is served while it answers, until the handover ends. Its subscribers get a gap for
+     *       the remaining messages.
+     *   <li>Subscribers of dead letters get the drain timeout again, within the deadline. Other subscribers get 2 s,
+     *       and are interrupted at the end if they still block.
+     * </ul>
      *
      * @return a {@code Mono} that completes when all resources are released. One of this node's own subscribers may
      *     also wait for it, and is signalled as soon as the port is free
@@ -310,6 +334,17 @@ public interface Grapevine extends AutoCloseable {
     /**
      * {@return the number of other members that this node can call at the same time} It is a little below
      * {@code maxConnections} in partial-view mode, and {@link Integer#MAX_VALUE} in a full mesh.
+     *
+     * <p>A call that needs more links behaves as follows:
+     *
+     * <ul>
+     *   <li>Confirmed operations and leases fail. So do all majority calls of a new cluster whose members start
+     *       together and cannot each dial all others.
+     *   <li>Keyed jobs are ordered by a majority. If a majority does not fit either, {@code enqueue} fails, and the
+     *       order of earlier jobs is not guaranteed.
+     *   <li>A request waits until an unused link has closed.
+     *   <li>Cache evictions do not wait. Read-your-writes and backpressure wait only for linked members.
+     * </ul>
      */
     default int maxLinks() {
         return Integer.MAX_VALUE;
@@ -381,6 +416,8 @@ public interface Grapevine extends AutoCloseable {
      *   <li>Only a majority returns from a power cut under the default sync policy. It waits up to an hour for the
      *       rest.
      * </ul>
+     *
+     * <p>After this call, a majority read can miss confirmed writes that only the retired members hold.
      *
      * @return the number of members retired, emitted once this node is ready
      */

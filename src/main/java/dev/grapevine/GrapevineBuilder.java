@@ -142,6 +142,11 @@ public final class GrapevineBuilder {
      * <p>The default is the bound address or, if that is a wildcard, the address from which this machine reaches its
      * seeds, or else that of its default route.
      *
+     * <p>If the machine has several addresses, the bind looks up the seeds for up to 5 s. It prefers, in this order:
+     * the address that reaches most remote seeds, an address that is a seed, IPv4, the default route, and the first
+     * interface. The choice is fixed until the node stops. The first member may find no seed, so set the address if the
+     * cluster is not on the default route.
+     *
      * @param address {@code host:port}, or {@code host} for the bound port
      * @return this builder
      */
@@ -362,6 +367,13 @@ public final class GrapevineBuilder {
      * dev.grapevine.replicated.StateFullException}. Removals and the writes of other members are always applied, so give
      * all members the same budget. The log of recent operations is part of it, and is limited to an eighth of it.
      *
+     * <p>The size is an estimate: keys and values, plus about 140 bytes per entry, 240 with a time to live, and 4 KiB
+     * per store. Expired entries count until they are removed. The first {@code touch} of a value stores a copy, and so
+     * can be refused. A value that is no larger than the one it replaces is always accepted.
+     *
+     * <p>Snapshots, backups and state transfers hold replaced values outside the budget while they run. If a JVM runs
+     * several nodes, divide the budget among them.
+     *
      * @param bytes at least {@link #MIN_STATE_BUDGET}
      * @return this builder
      */
@@ -381,6 +393,9 @@ public final class GrapevineBuilder {
      *
      * <p>The default is 25 s, or longer if {@link #drainTimeout} is set or the hand-over or leave timeout is raised, so
      * that each can be used in full. {@link #build()} fails if such a timeout does not fit into an explicit deadline.
+     *
+     * <p>By default, the leave ends within 11 s of the start, the drain within 20 s, and the last handover within 22.5
+     * s. The time between the three calls does not count.
      *
      * @param timeout at least 1 s
      * @return this builder

@@ -48,6 +48,9 @@ export interface MapChange<K, V> {
  * After a connection that was open for at least 5 s, the client waits for the server's `retry`. After any other
  * attempt, it waits 1 to 2 s. This delay doubles with each failure up to `maxBackoff`, and is never below `retry`.
  * The client reconnects immediately when the browser comes back online or the page leaves the back/forward cache.
+ *
+ * A deploy makes a healthy page reconnect for a few seconds, so delay a warning by about five. If a handler throws, the
+ * error is reported as uncaught, and the stream continues. The client needs ES2022 and `fetch`, and is tested in Chromium.
  */
 export function connect(url: string | URL, handlers: Handlers, options?: Options): Connection;
 
@@ -56,6 +59,7 @@ export function json<T = unknown>(handler: (value: T) => void): Handler;
 
 /**
  * Returns the handlers that keep a copy of a replicated map.
+ * Changes update the map in place, so copy it for a framework that compares by identity.
  *
  * @param onChange called with each complete snapshot, and after each change. A key that is an object appears as its JSON text
  * @param name the name of the stream, if the server gave it one

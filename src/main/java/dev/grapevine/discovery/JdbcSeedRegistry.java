@@ -22,6 +22,12 @@ import reactor.core.publisher.Mono;
  *
  * <p>Create the table from the resource {@code dev/grapevine/discovery/schema.sql}, or from the script for your
  * database beside it. Each statement borrows a connection and commits immediately.
+ *
+ * <p>On PostgreSQL, use {@code schema-postgresql.sql}. With the generic script, one of two instances that create the
+ * table together may fail. On Oracle before 23, omit {@code IF NOT EXISTS}.
+ *
+ * <p>PgBouncer's transaction mode needs no driver setting if the cluster name has only ASCII letters, digits, spaces
+ * and {@code _-.:/}. If the application can exhaust its connection pool, give the registry its own.
  */
 public final class JdbcSeedRegistry implements SeedRegistry {
 

@@ -22,6 +22,8 @@ import reactor.core.publisher.Mono;
  *
  * <p>Create the table from the resource {@code dev/grapevine/discovery/schema.sql}, or from the script for your
  * database beside it. Each statement borrows a connection and commits immediately.
+ *
+ * <p>The notes of {@link JdbcSeedRegistry} on scripts and connection pools apply here too.
  */
 public final class R2dbcSeedRegistry implements SeedRegistry {
 

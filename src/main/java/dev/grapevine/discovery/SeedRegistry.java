@@ -16,6 +16,20 @@ import reactor.core.publisher.Mono;
  *
  * <p>Each node calls the registry and subscribes to its results on a dedicated thread, which may block.
  *
+ * <p>If a starting node finds no ready peer, the entries decide when it is ready:
+ *
+ * <ul>
+ *   <li>If entries have expired, it waits 20 s. After an outage, their owners may be about to renew them.
+ *   <li>If an unreachable member keeps renewing its entry, the node stays unready. The entry of a killed member delays
+ *       it by up to 15 s.
+ *   <li>If another process renews the entry with the node's own address, the node stays unready, even with
+ *       {@code readyWhenRefused}. This can happen to containers on different hosts. The node takes over an entry that
+ *       is unchanged for 15 s.
+ * </ul>
+ *
+ * <p>Two nodes that start together with one address notice each other during {@code readyGracePeriod}, so do not
+ * shorten that setting. Deployments that share a registry and a cluster name form one cluster.
+ *
  * @see JdbcSeedRegistry
  * @see R2dbcSeedRegistry
  */

@@ -16,6 +16,9 @@ public interface Lease {
      * Returns the fencing token. A resource that rejects tokens below the highest it has seen is safe from a holder that
      * was paused beyond its lease.
      *
+     * <p>After a full restart without storage, tokens rise only if the members' clocks differ by less than the length
+     * of the outage.
+     *
      * @return a positive number, higher than that of every earlier lease of this name, and not consecutive
      */
     long token();
@@ -39,6 +42,9 @@ public interface Lease {
      *
      * <p>The branch is cancelled when the lease is released or lost. An error that nobody waits for is logged, and
      * after a timeout the whole grace period applies.
+     *
+     * <p>Put the operator that cancels outside this call. Under several locks, use the innermost lease. Reads need no
+     * protection. The lock's caller gets its result without waiting for the branch.
      *
      * @param branch a whole transaction or another write, including its {@code subscribeOn}
      * @param <T> the result type

@@ -33,6 +33,19 @@ import reactor.core.publisher.Mono;
  * characters. {@code lead}, {@code run} and {@code tryRun} share their names; {@code once} and {@code schedule} each
  * have their own. See {@code docs/guide/leases.md} for the guarantees and their conditions.
  *
+ * <p>Under {@code majority()}, exclusion requires that the members' clock rates differ by at most 10%. The clocks need
+ * not show the same time. Under {@code all()}, it also requires that each starting member finds the others, and that no
+ * running member is declared dead. A member that declares the holder dead takes the lease with a higher token, which
+ * ends the first term when the two meet. Heavy packet loss can cause this, especially between two members.
+ *
+ * <p>Under {@code all()}, a member that is paused or unreachable delays all acquisitions until it is declared dead. A
+ * holder keeps its lease while it reaches half of the members, including itself.
+ *
+ * <p>An acquisition takes one round trip, or two for a majority of more than three members. Releasing a lease that was
+ * held for over 10 ms can take another, and {@code once} takes three more. Every member receives every claim. A
+ * released claim is removed within a minute. A member can hold and await 16,384 leases; further calls fail with
+ * {@link LeaseUnavailableException}.
+ *
  * <p>Applications should not implement this interface: later releases may add methods to it.
  */
 public interface Leases {
@@ -40,6 +53,12 @@ public interface Leases {
     /**
      * Competes for a name, and subscribes to the work in each term that this member wins. After losing a term, it
      * competes again. It may be subscribed to before the node starts.
+     *
+     * <p>If the leader stops or cancels, its successor starts after the grace period. If the leader is killed, paused
+     * or partitioned, its successor starts within the lease time. Under {@code all()}, the successor also waits until
+     * the leader is declared dead. In partial-view mode, members stagger their claims by up to 5 s among 1,000 members.
+     *
+     * <p>If you stop and start a Spring context, subscribe again on {@code ContextStartedEvent}.
      *
      * @param name the name
      * @param work called once per term
@@ -50,6 +69,13 @@ public interface Leases {
 
     /**
      * Waits for a lease, and runs the work while holding it. Members that wait take turns.
+     *
+     * <p>Each member serves its own callers in order. The work has the caller's Reactor context. If the work may never
+     * end, add a {@code timeout} to this call.
+     *
+     * <p>If the work chains or blocks on a lock that it already holds, that call is refused immediately. If a tracer or
+     * another thread hides the nesting, the call is refused when its wait ends, and a chained {@code lead} after 20 s.
+     * A call that the work only starts, as with {@code subscribe()}, waits its turn.
      *
      * @param name the name
      * @param wait how long to wait for other holders; reaching the other members may take up to 5 s more
@@ -74,6 +100,16 @@ public interface Leases {
      * Emits true to at most one caller in the cluster per name and duration. It emits false only if another caller
      * was given true: a call that fails, or is cancelled before its answer, does not use up the name.
      *
+     * <p>If the first caller fails, nobody does its work, so do not guard a retried handler with this method. For
+     * exactly-once effects, insert a unique row in the work's transaction. Do not add a {@code timeout}: the call has
+     * its own, and a cancellation that coincides with the answer uses up the name.
+     *
+     * <p>If a caller crashes or is partitioned in the last milliseconds of its call, the others cannot tell its answer.
+     * Their calls for the name fail until the partition heals, the name is reset or the duration ends.
+     *
+     * <p>For its duration, each name takes about 300 bytes of the state budget, in the map {@code grapevine.once}. A
+     * full restart without storage forgets all names, and a restore forgets those used since the backup.
+     *
      * @param name the name, such as an idempotency key
      * @param duration how long later callers get false, measured by the members' wall clocks; at least 1 ms
      * @return whether this caller is the first. It fails with {@link LeaseUnavailableException} if that is unknown
@@ -93,6 +129,21 @@ public interface Leases {
      * Runs a task on one of the members that subscribe, at most once per planned time. Runs do not overlap. If several
      * planned times have passed, the latest is run and the others are reported as {@linkplain ScheduledRun#skipped()
      * skipped}. It may be subscribed to before the node starts.
+     *
+     * <p>These rules decide where and when the task runs:
+     *
+     * <ul>
+     *   <li>The member whose clock is furthest ahead runs the task, early by that difference. After a failed run, the
+     *       other members get a head start.
+     *   <li>If the task was off on all members, the latest missed time runs when it is turned on. After a full restart,
+     *       this requires storage; without storage, missed times are not reported.
+     *   <li>While a deploy changes the schedule, each version plans its own times. Past times of the new schedule are
+     *       not run.
+     *   <li>In partial-view mode, the task stays with the member that ran it last. The others stagger their claims as
+     *       for {@link #lead}. They wait 2 s more while that member is present and its last run has not failed.
+     * </ul>
+     *
+     * <p>A run that hangs blocks the task on all members. It is logged after a minute or one period.
      *
      * @param name the name, which identifies the task across members and deploys
      * @param schedule the planned times
@@ -173,6 +224,21 @@ public interface Leases {
     /**
      * Returns leases with another grace period: the time for which cancelled work keeps its lease, and for which a
      * {@linkplain Lease#protect protected} branch may outlast its work. Choose more than your longest commit takes.
+     *
+     * <p>A JDBC statement, a future or a commit continues after its cancellation, and Reactor does not report its end.
+     * The grace period therefore applies to a lease, and to the enclosing leases, in these cases:
+     *
+     * <ul>
+     *   <li>The caller of {@code run} or {@code tryRun} cancels. The work continues, and the lease is released when it
+     *       ends. Work that outlasts the grace period is cancelled, and keeps the lease for a second period.
+     *   <li>A leader or schedule is cancelled, a leader's node leaves, or the drain times out. The work is cancelled
+     *       immediately.
+     *   <li>The work or a protected branch fails with a {@code TimeoutException}, or with an error caused by one.
+     *   <li>The lease is lost. The work is cancelled immediately, and other members can take the lost lease as soon as
+     *       it expires.
+     * </ul>
+     *
+     * <p>If cancelled work still blocks the thread on which it started, the lease is kept until the work returns.
      *
      * @param gracePeriod from 0 to 1 h; by default 5 s, or half the lease time if that is shorter
      * @return the modified copy

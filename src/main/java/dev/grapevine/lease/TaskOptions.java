@@ -34,6 +34,9 @@ public final class TaskOptions {
      *
      * <p>The most recently started member goes first, so a rolling deploy of any size normally uses one or two repeats.
      *
+     * <p>The limit ends a run that keeps crashing its members. A run is not repeated if a member without this option
+     * started it or finds it interrupted, as during the deploy that adds the option.
+     *
      * @param maxRepeats the limit of further starts per planned time
      * @return the modified copy
      * @throws IllegalArgumentException if the number is negative
@@ -47,6 +50,8 @@ public final class TaskOptions {
 
     /**
      * Returns a copy that starts neither a run nor its repeat later than this after the planned time.
+     *
+     * <p>A planned time that is too late is logged, and counted as skipped with the next run.
      *
      * @param maxLateness at least 1 s
      * @return the modified copy

@@ -14,7 +14,7 @@ import java.util.List;
  * @param flapping the members that were suspected, dead or disconnected more than four times within five minutes, with
  *     their latest description, sorted by id; at most 256
  * @param linksFlapping whether the links to at least half of the other members are lost that often, which points to
- *     this node's own network
+ *     this node's own network. Never true above 512 members
  * @param diverged the sorted names of the maps whose local content differs from a peer's although both have applied the
  *     same operations; at most {@value #MAX_DIVERGED}. Any entry indicates a fault
  * @param relayed the sorted members that have no direct link to this node, for example because of a firewall or NAT, so

@@ -73,6 +73,8 @@ import reactor.util.context.ContextView;
  *       call succeeds.
  *   <li>Without a valid trace header, a handler runs in a new trace.
  * </ul>
+ *
+ * <p>Simulated nodes and test slices are not traced.
  */
 public final class MicrometerTracing implements GrapevineTracing {
 

@@ -24,6 +24,9 @@ import reactor.core.publisher.Mono;
  *
  * <p>All methods are thread-safe and non-blocking.
  *
+ * <p>In partial-view mode, a call that finds no responder asks its neighbours for up to 3 s. {@code requestAll} and
+ * keys may miss a responder in its first seconds.
+ *
  * <p>Applications should not implement this interface: later releases may add methods to it.
  *
  * @param <Q> the request type

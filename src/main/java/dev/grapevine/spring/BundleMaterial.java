@@ -20,7 +20,11 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.ssl.pem.PemSslStoreBundle;
 import org.springframework.util.StringUtils;
 
-/** Extracts the node's key and certificates from a {@code spring.ssl.bundle} bundle. */
+/**
+ * Extracts the node's key and certificates from a {@code spring.ssl.bundle} bundle.
+ *
+ * <p>Spring Boot ignores a truncated last PEM block, so a half-written trust file can drop a CA unnoticed.
+ */
 final class BundleMaterial {
 
     /** Matches a key without its BEGIN line. Spring treats one as a file name and would reveal it in messages. */

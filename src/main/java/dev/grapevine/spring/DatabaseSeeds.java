@@ -14,7 +14,13 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.ApplicationContext;
 import org.springframework.util.ClassUtils;
 
-/** Selects the registry for the seed {@code database:} from the application's beans, and has its table created. */
+/**
+ * Selects the registry for the seed {@code database:} from the application's beans, and has its table created.
+ *
+ * <p>It prefers a {@code SeedRegistry}, then a {@code ConnectionFactory}, then a {@code DataSource}. Among beans of one
+ * type, it takes the primary bean. The node joins after Flyway, Liquibase and {@code spring.sql.init} have run, even
+ * with lazy initialization.
+ */
 final class DatabaseSeeds {
 
     private static final String PREFIX = "database:";

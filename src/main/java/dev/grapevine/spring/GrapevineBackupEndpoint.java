@@ -9,7 +9,11 @@ import java.util.Locale;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 
-/** Writes a backup below the configured directory. A request has no say in its path. */
+/**
+ * Writes a backup below the configured directory. A request has no say in its path.
+ *
+ * <p>The endpoint exists only if {@code grapevine.backup.path} is set. A request fails if the instance is not ready.
+ */
 @Endpoint(id = "grapevinebackup")
 final class GrapevineBackupEndpoint {
 

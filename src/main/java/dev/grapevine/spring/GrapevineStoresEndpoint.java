@@ -11,6 +11,9 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 /**
  * Lists and drops stores. Dropping must be enabled with {@code management.endpoint.grapevinestores.access}. The name is a
  * parameter rather than a path segment, because it may contain any character.
+ *
+ * <p>{@code management.endpoints.access.default=unrestricted} enables dropping too. In the response, {@code dropped} is
+ * false if the store had no entries. A store that cannot be dropped gives status 400.
  */
 @Endpoint(id = "grapevinestores", defaultAccess = Access.READ_ONLY)
 final class GrapevineStoresEndpoint {

@@ -12,7 +12,15 @@ import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
 
-/** Starts a scheduled task on this instance. */
+/**
+ * Starts a scheduled task on this instance.
+ *
+ * <p>The status is 202 if the run has started, 409 if the task is running, 503 if that is unknown, and 400 if this
+ * instance does not schedule the task.
+ *
+ * <p>The endpoint exists only if its own {@code access} property is set. {@code management.endpoints.access.default}
+ * does not enable it.
+ */
 @WebEndpoint(id = "grapevinetasks", defaultAccess = Access.NONE)
 final class GrapevineTasksEndpoint {
 

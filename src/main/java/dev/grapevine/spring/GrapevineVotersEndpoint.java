@@ -8,7 +8,11 @@ import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
 
-/** Exposes {@link Grapevine#retireAbsentMembers()}. */
+/**
+ * Exposes {@link Grapevine#retireAbsentMembers()}.
+ *
+ * <p>An instance that is not ready answers 503. The endpoint exists only if its own {@code access} property is set.
+ */
 @WebEndpoint(id = "grapevinevoters", defaultAccess = Access.NONE)
 final class GrapevineVotersEndpoint {
 

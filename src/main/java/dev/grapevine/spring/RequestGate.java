@@ -12,7 +12,11 @@ import org.springframework.util.AntPathMatcher;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
-/** Holds HTTP requests until the node is ready, since the web server starts first and a proxy may ignore readiness. */
+/**
+ * Holds HTTP requests until the node is ready, since the web server starts first and a proxy may ignore readiness.
+ *
+ * <p>Requests wait ahead of the security and session filters. A 503 carries {@code Retry-After}.
+ */
 @NullMarked
 final class RequestGate {
 

@@ -24,6 +24,31 @@ import org.jspecify.annotations.Nullable;
  * <p>Both ends of a link present a certificate. It must be signed by a trusted CA and contain one of the verifying
  * member's own names, or one of the names set with {@link #withPeerNames}. Names are DNS names or URIs, never IP
  * addresses, so all members can share a name. See {@code docs/operations/security.md}.
+ *
+ * <p>Generic names count only in a certificate that has no others. They are {@code localhost} and its aliases, and the
+ * wildcards of a Kubernetes namespace or a Consul datacenter. The dates of the whole chain must be valid, including
+ * those of the CA.
+ *
+ * <p><b>Refusals.</b> Both sides log a refusal, once in 10 minutes per host and cause. The refusing side logs the more
+ * precise cause. TLS precedes the exchange of cluster names. A seed that belongs to another TLS service therefore keeps
+ * a new node unready until the node finds a ready peer.
+ *
+ * <p><b>Renewal.</b> The files can be replaced in any order. The node then replaces the links that it has dialled, one
+ * by one. It checks its own certificate as a peer would:
+ *
+ * <ul>
+ *   <li>An unreadable file fails the start. So does an extended key usage that lacks {@code serverAuth} or
+ *       {@code clientAuth}.
+ *   <li>Invalid dates, an untrusted chain or a missing peer name cause a warning at the start. Peers with the same
+ *       configuration refuse the node.
+ *   <li>If new files add any of these faults, the node warns and keeps the previous files.
+ *   <li>A new certificate that shares no name with the previous one is used, with a warning if links used the previous
+ *       names.
+ * </ul>
+ *
+ * <p><b>Providers.</b> If netty-tcnative is present, the node uses it for RSA, P-256 and P-384 keys. It uses the JDK if
+ * its own key or a CA's key has another type, and with {@link #withCiphers}. netty-tcnative cannot verify other key
+ * types of peers, so set {@code -Dio.netty.handler.ssl.noOpenSsl=true} while types are mixed.
  */
 public final class Tls {
 
@@ -32,6 +57,8 @@ public final class Tls {
         /**
          * Plaintext links are also allowed, so that a running cluster can migrate to TLS. This mode does not protect
          * against attackers who can modify traffic.
+         *
+         * <p>If TLS fails, the node falls back to a plaintext link, and retries TLS with backoff.
          */
         OPTIONAL,
         /** All links must use TLS. */
@@ -82,6 +109,9 @@ public final class Tls {
      *
      * <p>Two of the paths may refer to the same file.
      *
+     * <p>DER and PKCS#7 files work too. Replace each file atomically, because a file that is truncated between two PEM
+     * blocks looks complete.
+     *
      * @param certificate the file with the member's certificate and any intermediate CA certificates
      * @param key the file with the private key, in PKCS#8, PKCS#1 or SEC1 format
      * @param trusted the file with the trusted CA certificates
@@ -94,6 +124,9 @@ public final class Tls {
     /**
      * Creates a configuration like {@link #files(Path, Path, Path)}, from files that may also be key stores (PKCS#12 or
      * JKS).
+     *
+     * <p>An encrypted key must be PKCS#8 with an algorithm of the JDK, such as PBKDF2 with AES-256. On JDK 17, the
+     * password must be ASCII.
      *
      * @param certificate the file with the member's certificate
      * @param key the file with the private key
@@ -118,6 +151,10 @@ public final class Tls {
     /**
      * Returns a copy that expects the given names from peers, instead of this member's own names.
      *
+     * <p>A DNS name matches regardless of case, but does not match a wildcard certificate. A wildcard matches any
+     * single label, or the same wildcard. The path of a URI is case-sensitive. A name that can never match, such as
+     * {@code CN=orders} or an IP address, fails the start.
+     *
      * @param names DNS names, wildcards or URIs, at least one of which a peer's certificate must contain; empty (the
      *     default) for the names in this member's certificate
      * @return the modified copy
@@ -129,6 +166,8 @@ public final class Tls {
     /**
      * Returns a copy with an admission rule, which is applied to peers that have a trusted certificate and an expected
      * name.
+     *
+     * <p>The rule receives the names in lower case. If it throws, the error is logged and the peer is refused.
      *
      * @param admits a predicate on the names in the peer's certificate and the peer's self-description, which returns
      *     {@code true} to admit the peer. It runs on the event loop and must not block

@@ -23,6 +23,9 @@ import dev.grapevine.membership.Origin;
  *   <li>otherwise after an hour of its silence.
  * </ul>
  *
+ * <p>In partial-view mode, a publisher that is declared dead may be taken for killed. Its missing messages are then a
+ * gap, even if it returns.
+ *
  * @param topic the topic name
  * @param publisher the publisher of the missing messages
  * @param priority the priority of the missing messages

@@ -126,6 +126,9 @@ public record SubscriberOptions(
      * as the source of {@code publishAll}. If it blocks on the call from another thread, it waits until the stall
      * timeout. So does a cycle through two topics with backpressure.
      *
+     * <p>The stall timeout must cover the retries of {@code handle}, and the time to work off the prefetch of an
+     * operator such as {@code publishOn}.
+     *
      * @param stallTimeout how long the subscriber may take no message while publishers wait for it. After that they are
      *     released until it resumes, and what the node's backlog cannot hold meanwhile becomes a {@link Gap}
      * @return the modified copy

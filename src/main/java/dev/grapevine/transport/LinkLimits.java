@@ -7,13 +7,14 @@ import java.time.Duration;
  *
  * @param maxFrameBytes the maximum size of an inbound wire frame, in bytes; default 1 MiB. A larger frame closes the
  *     link before any memory is allocated for it. The limit must be at least twice {@code maxEntryBytes}. It must also
- *     reach twice {@code maxPayloadBytes} or 96 KiB, whichever is less
+ *     reach twice {@code maxPayloadBytes} or 96 KiB, whichever is less.
+ *     The largest value is {@link #LARGEST_FRAME_BYTES}
  * @param maxBatchBytes the maximum number of bytes batched into one wire frame, unless a single frame is larger;
- *     default 64 KiB
+ *     default 64 KiB. From 1 KiB to half of {@code maxFrameBytes}
  * @param framesInFlight the number of unconsumed wire frames that a peer may send per lane; default 32
  * @param maxBytesInFlight the maximum number of bytes in flight to a peer across all lanes, and so per round trip;
  *     default 2 MiB. The effective limit drops while the network adds delay, so that network queues do not defeat
- *     priorities
+ *     priorities. At least 128 KiB
  * @param weights the bandwidth shares of the lanes on a saturated link
  * @param maxConnections the maximum number of member connections, inbound and outbound; default 512. Further
  *     connections are refused

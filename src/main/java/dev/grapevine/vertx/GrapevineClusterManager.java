@@ -47,6 +47,10 @@ import reactor.core.publisher.Mono;
  * <p>A map name can have 118 characters, and a node can have 65,536 pending writes. {@code Serializable} values can be
  * 20 levels deep. Concurrent collections and {@code EnumSet} are refused by default. The event bus uses two of the
  * node's stores.
+ *
+ * <p>A Vert.x map is the replicated map {@code vertx.map.<name>}. A lock is renewed until it is released or Vert.x
+ * closes, even if its verticle is undeployed. In partial-view mode, registrations and map writes dial all members, and
+ * a starting node may learn of a registration late.
  */
 public final class GrapevineClusterManager implements ClusterManager {
 

@@ -20,6 +20,8 @@ import reactor.core.publisher.MonoSink;
  * requests more as batches complete. Its writes count as in flight like single ones; while many are, each session keeps only one.
  *
  * <p>An error of the source ends the call after the earlier writes have completed. A failed write ends it immediately.
+ *
+ * <p>A session requests one entry at a time above a quarter of the node's limit of writes in flight.
  */
 final class WriteSession extends WriteBatch.Caller {
 

@@ -22,6 +22,8 @@ import reactor.core.publisher.Mono;
 /**
  * The registry of the seed {@code local:}: one file per member, named after its cluster, port and process. Unlike a
  * scan of ports, it never connects to another application, and takes no port that one may need.
+ *
+ * <p>The files are in {@code grapevine-local-<user>} under {@code java.io.tmpdir}.
  */
 public final class LocalSeedRegistry implements SeedRegistry {
 

@@ -14,7 +14,9 @@ import reactor.core.publisher.Sinks;
 /** An open link with one outbox per lane. Confined to the event loop. */
 final class PeerLink {
 
+    /** A full control outbox drops its oldest frames. The others drop new frames, which are repaired later. */
     private static final long CONTROL_BYTES = 1 << 20;
+
     private static final long CRITICAL_BYTES = 4 << 20;
     private static final long DATA_BYTES = 4 << 20;
     private static final long BULK_BYTES = 8 << 20;

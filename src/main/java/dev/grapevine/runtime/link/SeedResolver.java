@@ -31,7 +31,7 @@ public final class SeedResolver {
 
     private static final Logger log = LoggerFactory.getLogger(SeedResolver.class);
 
-    /** The maximum number of addresses passed to the core. */
+    /** The maximum number of addresses passed to the core. Further ones are ignored, which is logged. */
     static final int MAX_ADDRESSES = 256;
 
     /** The hosts of a service are resolved concurrently, so that one slow lookup does not delay all others. */

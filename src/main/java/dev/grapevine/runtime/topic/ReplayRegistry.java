@@ -16,7 +16,7 @@ import reactor.core.scheduler.Scheduler;
  */
 public final class ReplayRegistry {
 
-    /** The maximum number of concurrent subscriptions. */
+    /** The maximum number of concurrent subscriptions. A further subscription fails. */
     private static final int MAX_SUBSCRIPTIONS = 65_536;
 
     private final CommandQueue commands;

@@ -44,6 +44,20 @@
  *   <li>a read just as a load completes, which may share the result of that load;
  *   <li>the evictions of a third instance.
  * </ul>
+ *
+ * <p><b>Rollbacks and failures.</b> In a transaction, the writer's own cache changes immediately. All instances evict
+ * after a rollback too, because the write may have been made outside the transaction. A transaction-aware cache manager
+ * changes nothing before the commit or after a rollback. Spring evicts nothing for a method that fails or is cancelled,
+ * unless it sets {@code beforeInvocation}.
+ *
+ * <p><b>Missed evictions.</b> An instance clears its cache after a gap, when a member dies, when the next member joins
+ * after that, and when it first connects to another member. While a deploy renames a key's record or enum, the two
+ * versions do not evict each other's entries. {@code CacheManager.resetCaches} clears all shared caches on all
+ * instances.
+ *
+ * <p><b>Waiting.</b> An instance that misses {@code grapevine.eviction-wait} delays no further change of that cache
+ * until it answers in time again. It may serve old values meanwhile, as may an instance that is leaving. Nothing waits
+ * on a simulated node. A servlet that closes its output stream must evict before it obtains that stream.
  */
 @NullMarked
 package dev.grapevine.spring.cache;

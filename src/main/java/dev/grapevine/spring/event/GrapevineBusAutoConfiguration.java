@@ -31,6 +31,9 @@ import tools.jackson.databind.json.JsonMapper;
  * Auto-configures the node as the transport of Spring Cloud Bus if Spring Cloud Stream is absent.
  *
  * <p>The bus still serializes, addresses and acknowledges its events. As with a broker, it also receives its own.
+ *
+ * <p>An event that cannot be deserialized is skipped, and counted in {@code grapevine.events}. With
+ * {@code grapevine.enabled=false}, events stay local.
  */
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
 @ConditionalOnClass(name = {"org.springframework.cloud.bus.BusBridge", "tools.jackson.databind.json.JsonMapper"})

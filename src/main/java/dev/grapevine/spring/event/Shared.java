@@ -34,6 +34,9 @@ import java.lang.annotation.Target;
  * shutdown, the node's drain waits for the listeners of received events. Events that remain when the node stops, or
  * when a listener closes the context, are logged and counted as {@code lost}. A listener that calls {@code System.exit}
  * delays the drain by 10 s.
+ *
+ * <p>An event that a listener publishes or returns is a new event. If its type is shared, every instance sends it.
+ * Incoming events wait for the initial sync.
  */
 @Documented
 @Target(ElementType.TYPE)

@@ -40,6 +40,12 @@ public @interface GrapevineScheduled {
     /**
      * The planned times, as for Spring's {@code @Scheduled}.
      *
+     * <p>If daylight saving time skips a planned time, the task runs at the end of the gap. If it repeats a planned
+     * time, the task runs at the first occurrence. An expression for every hour follows elapsed time.
+     *
+     * <p>For the last weekday of a month, write {@code LW}. As in Spring, {@code 31W} skips a month that ends on Sunday
+     * the 31st.
+     *
      * @return six fields, starting with the second, or a macro such as {@code @daily}
      */
     String cron() default "";

@@ -21,6 +21,8 @@ import java.lang.annotation.Target;
  *
  * <p>The worker starts when the application is ready, and finishes its running jobs before any bean is destroyed.
  * It does not start if {@code grapevine.workers.enabled} is false.
+ *
+ * <p>In a test slice, or with a mock of {@code Grapevine}, the method is not registered.
  */
 @Documented
 @Target(ElementType.METHOD)

@@ -24,6 +24,9 @@ import org.springframework.core.io.Resource;
  *
  * <p>Values from the application's own files are meant for production and are overridden. Values from the test's
  * annotations, test resources, the command line or the environment are kept.
+ *
+ * <p>A test that sets a storage path keeps the application's cluster name, so that it can reopen a directory or a copy.
+ * The other members of its cluster get temporary directories.
  */
 final class TestSettings {
 

@@ -29,6 +29,11 @@ import reactor.core.scheduler.Scheduler;
  * <p>A cursor has 15 characters, plus about 13 per publisher and 4 per member that joined within the retention. Beyond
  * 270 publishers, every reconnect is a reset.
  *
+ * <p>Keys and filters are the only access control. A client that forges a cursor can read every buffered message that
+ * they admit.
+ *
+ * <p>A crash can reset all pages at once, so delay an expensive reload by a random time.
+ *
  * @param <T> the value type
  */
 public final class BrowserStream<T> {
@@ -109,6 +114,8 @@ public final class BrowserStream<T> {
 
     /**
      * Returns a stream whose server-sent events are named, so that it can share a connection with others.
+     *
+     * <p>A merged stream resumes by its name. Give each stream its own name, and keep the name across deploys.
      *
      * @param event the name of the messages. It prefixes the other events except heartbeats, as in {@code chat-reset}
      * @return the named stream
