@@ -2,6 +2,8 @@
 #
 # Rules on rare events have the form `x > 0 unless x == last_over_time(x[1h] offset 10m)`: the counter has changed within
 # 10 minutes. Unlike increase(), this sees a counter that first appears above zero, and ignores instances that have stopped.
+# When Prometheus first scrapes an instance, its earlier events count as new. The events of an instance that stops within two
+# minutes fire no alert, and are only logged.
 groups:
   - name: grapevine-membership
     rules:

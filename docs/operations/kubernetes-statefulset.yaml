@@ -5,7 +5,7 @@ kind: StatefulSet
 metadata:
   name: orders
 spec:
-  replicas: 3
+  replicas: 3 # one fewer runs during a rolling update
   serviceName: orders-headless
   podManagementPolicy: Parallel
   selector:
@@ -16,8 +16,8 @@ spec:
     spec:
       terminationGracePeriodSeconds: 60 # preStop and the longest shutdown; see shutdown.md
       securityContext:
-        fsGroup: 1000
-        fsGroupChangePolicy: OnRootMismatch
+        fsGroup: 1000 # lets a process that is not root use the volume, under any user id
+        fsGroupChangePolicy: OnRootMismatch # avoids changing every file at each mount
       containers:
         - name: orders
           image: registry.example/orders:1.0.0
@@ -44,7 +44,7 @@ spec:
             - {name: state, mountPath: /var/lib/orders}
       volumes:
         - {name: tls, secret: {secretName: orders-tls}} # TLS
-  volumeClaimTemplates:
+  volumeClaimTemplates: # the volumes outlive a scale-down and the StatefulSet; prefer block storage
     - metadata:
         name: state
       spec:

@@ -1,4 +1,4 @@
-# A complete manifest for a service that uses Grapevine; see kubernetes.md.
+# A manifest for a service that uses Grapevine and the Spring Boot Actuator; see kubernetes.md.
 # Replace "orders" and the image. The parts marked "TLS" are optional and require cert-manager.
 
 # The seed: its name resolves to every pod, including unready ones.
@@ -122,6 +122,8 @@ spec:
   commonName: orders-ca
   secretName: orders-ca
   duration: 87600h # 10 years
+  # Renewing a CA reissues no certificates, so pods keep the old ca.crt until their own certificate is renewed.
+  # If the old CA expires first, new connections fail. `cmctl renew orders` repairs that.
   renewBefore: 8760h # 1 year; must exceed the 90 days of the certificates it signs
   privateKey:
     algorithm: ECDSA
