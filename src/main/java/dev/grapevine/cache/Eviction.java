@@ -17,9 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param keys the keys that all instances must evict
  * @param newcomers members that may have missed earlier evictions
- * @param history the sender's earlier evictions, for the newcomers. Version 0.2.0 neither sends nor reads it, so
- *     newcomers clear the cache
- * @param range the numbers of these evictions. Version 0.3.0 neither sends nor reads it
+ * @param history the sender's earlier evictions, for the newcomers
+ * @param range the numbers of these evictions
  */
 record Eviction(
         EvictionKeys<Bytes> keys,

@@ -243,7 +243,7 @@ public final class SharedCache<K> {
      * any of them sees the change. Call it once after a bulk of evictions.
      *
      * <p>An instance that misses the timeout is not waited for again until it answers in time. Nor are instances that
-     * are leaving or run version 0.4.0, or any if they exceed {@link Grapevine#maxLinks()}.
+     * are leaving, or any if they exceed {@link Grapevine#maxLinks()}.
      *
      * @param timeout the longest wait, which is checked every 50 ms
      * @return a {@code Mono} that completes when all have confirmed or the timeout has passed, and does not fail

@@ -8,7 +8,6 @@ import io.micrometer.observation.NullObservation;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationConvention;
 import io.micrometer.observation.ObservationRegistry;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -82,7 +81,7 @@ public final class MicrometerTracing implements GrapevineTracing {
     private static final String KEY = "micrometer.observation";
 
     private static final String CACHES = "grapevine.cache.";
-    private static final List<String> INTERNAL_SERVICES = List.of("grapevine.streams", "grapevine.streams.keys");
+    private static final String INTERNAL_SERVICE = "grapevine.streams";
     private static final PublishConvention PUBLISH = new PublishConvention();
     private static final ProcessConvention PROCESS = new ProcessConvention();
     private static final Logger log = LoggerFactory.getLogger(MicrometerTracing.class);
@@ -205,7 +204,7 @@ public final class MicrometerTracing implements GrapevineTracing {
 
     private static boolean isInternal(Destination destination) {
         return destination.name().startsWith(CACHES)
-                || (destination.kind() != Destination.Kind.TOPIC && INTERNAL_SERVICES.contains(destination.name()));
+                || (destination.kind() != Destination.Kind.TOPIC && INTERNAL_SERVICE.equals(destination.name()));
     }
 
     /** The warning names only the class, because the message may quote a received header. */

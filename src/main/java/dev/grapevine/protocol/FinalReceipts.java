@@ -14,7 +14,7 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Finds out whether peers have read a stopping member's last messages, which a paused one loses if the link closes.
  * Messages are not acknowledged, so a credit request follows the final digest on each of their lanes. A peer answers
- * once it lacks nothing; older releases answer immediately.
+ * once it lacks nothing.
  */
 @NullMarked
 final class FinalReceipts {

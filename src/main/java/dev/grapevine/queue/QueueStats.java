@@ -19,7 +19,7 @@ public interface QueueStats {
 
     /**
      * Returns how many of the {@linkplain #waiting() waiting} jobs are at a worker; the rest have not started. Each
-     * present member reports its number once a second, except those of version 0.4.0 or earlier.
+     * present member reports its number once a second.
      *
      * @return the number of running jobs, at most {@link #waiting()}
      */

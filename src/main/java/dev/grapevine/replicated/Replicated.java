@@ -37,7 +37,7 @@ public interface Replicated {
      * @param replicas the number of members, including this one
      * @param limit the timeout
      * @return a {@code Mono} that queries the members on subscription; it fails like {@link ReplicatedMap#put(Object,
-     *     Object, Replicas, Duration)}. Members running version 0.1.0 do not respond
+     *     Object, Replicas, Duration)}
      */
     default Mono<Void> caughtUp(Replicas replicas, Duration limit) {
         throw new UnsupportedOperationException(getClass().getName() + " does not support caughtUp");

@@ -112,8 +112,8 @@ public record SubscriberOptions(
      * Returns a copy with end-to-end backpressure, which slows every publisher of the topic to this subscriber's rate.
      * {@link Topic#publishAll} requests less from its source and {@link Topic#publish} completes later.
      *
-     * <p>Backpressure takes precedence over {@link #withBuffer}. It does not reach publishers of release 0.2.0, or
-     * those that would need more links than {@code maxConnections}; that is logged once. See {@code docs/guide/backpressure.md}.
+     * <p>Backpressure takes precedence over {@link #withBuffer}. It does not reach publishers
+     * that would need more links than {@code maxConnections}; that is logged once. See {@code docs/guide/backpressure.md}.
      *
      * <p>Publishers run about a second, and at least 16 KiB, ahead of the slowest subscriber. They are released when
      * the subscriber cancels, its stopping node has consumed the backlog, or its process is known to have ended. For a

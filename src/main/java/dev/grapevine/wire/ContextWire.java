@@ -76,10 +76,7 @@ final class ContextWire {
         return count == 0 ? CausalContext.EMPTY : new CausalContext(VersionVector.of(runs), cloud);
     }
 
-    /**
-     * Writes the summary of pruned origins at the end of a body. Release 0.1.0 skips it, and is only sent contexts that
-     * are usable without it.
-     */
+    /** Writes the summary of pruned origins at the end of a body. */
     static void writeForgotten(WireWriter out, CausalContext context) {
         if (!context.forgotten().equals(PrunedOrigins.NOTHING)) {
             write(out, context.forgotten());

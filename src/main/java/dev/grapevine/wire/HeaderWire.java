@@ -5,7 +5,7 @@ import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.header.Headers;
 import java.util.List;
 
-/** Encodes and decodes headers, which are always trailing fields, so that older members read the payloads alone. */
+/** Encodes and decodes headers, which are always trailing fields. */
 final class HeaderWire {
 
     private HeaderWire() {}

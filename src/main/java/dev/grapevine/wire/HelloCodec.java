@@ -35,7 +35,7 @@ public final class HelloCodec {
         return encode(hello, Bytes.EMPTY, allocator);
     }
 
-    /** Encodes a hello, followed by the fields that releases before 0.4.0 skip. */
+    /** Encodes a hello, followed by its extension. */
     public static ByteBuf encode(Hello hello, Bytes extension, ByteBufAllocator allocator) {
         WireWriter out = new WireWriter();
         for (int shift = 24; shift >= 0; shift -= 8) {

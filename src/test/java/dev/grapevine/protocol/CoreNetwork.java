@@ -9,7 +9,6 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.MembershipFrame;
 import dev.grapevine.protocol.frame.OverlayFrame;
-import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
@@ -316,7 +315,7 @@ final class CoreNetwork {
     }
 
     private static void linkUp(Node node, Node peer, @Nullable Address dialled) {
-        node.step(new Input.LinkUp(peer.member, dialled, Capability.LATEST_VERSION));
+        node.step(new Input.LinkUp(peer.member, dialled));
     }
 
     private void fail(Node dialler, Address address, DialFailure cause, long wait) {

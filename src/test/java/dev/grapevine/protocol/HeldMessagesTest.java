@@ -14,7 +14,6 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.MemberRumor;
 import dev.grapevine.protocol.frame.MembershipFrame;
-import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
@@ -41,8 +40,8 @@ class HeldMessagesTest {
     /** Ann has published; her second message is missing, her third waits for it, and nobody is shown yet. */
     HeldMessagesTest() {
         step(new Input.Join(List.of(), true));
-        step(new Input.LinkUp(ANN, null, Capability.LATEST_VERSION));
-        step(new Input.LinkUp(member(3), null, Capability.LATEST_VERSION));
+        step(new Input.LinkUp(ANN, null));
+        step(new Input.LinkUp(member(3), null));
         receive(new StreamDigest(List.of(new StreamState(ANN.origin(), NEWS, 2, 2, 3))));
         receive(new Publications(ANN.origin(), NEWS, 3, List.of(Bytes.utf8("3"))));
         assertThat(told())

@@ -12,7 +12,6 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Lifecycle;
-import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
@@ -33,12 +32,7 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
     private final AntiEntropyCore stores = new AntiEntropyCore(
-            SELF,
-            new Lifecycle(),
-            AntiEntropySettings.DEFAULT,
-            new SplittableRandom(1),
-            new Time(0, 0),
-            new PeerCapabilities());
+            SELF, new Lifecycle(), AntiEntropySettings.DEFAULT, new SplittableRandom(1), new Time(0, 0));
     private final Set<Origin> staying = new TreeSet<>(Set.of(PEER, OTHER));
     private final List<Effect> effects = new ArrayList<>();
     private final Lifecycle lifecycle = new Lifecycle();

@@ -11,7 +11,6 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.MemberRumor;
 import dev.grapevine.protocol.frame.MembershipFrame;
-import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Time;
@@ -34,7 +33,7 @@ class MassRemovalTest {
     @Test
     void theFirstOfTwoHundredRemovedMembersIsOwedWhatWasPublishedMeanwhile() {
         step(new Input.Join(List.of(), true));
-        step(new Input.LinkUp(WITNESS, null, Capability.LATEST_VERSION));
+        step(new Input.LinkUp(WITNESS, null));
         for (int number = 3; number < 203; number++) {
             gossip(new MemberRumor.Alive(member(number), 0));
         }
@@ -46,7 +45,7 @@ class MassRemovalTest {
 
         gossip(new MemberRumor.Alive(FIRST_REMOVED, 1));
 
-        assertThat(step(new Input.LinkUp(FIRST_REMOVED, null, Capability.LATEST_VERSION)))
+        assertThat(step(new Input.LinkUp(FIRST_REMOVED, null)))
                 .flatMap(effect -> effect instanceof Effect.Send send && send.frame() instanceof StreamDigest digest
                         ? digest.streams()
                         : List.<StreamState>of())

@@ -19,7 +19,6 @@ import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.MemberRumor;
 import dev.grapevine.protocol.frame.MembershipFrame;
 import dev.grapevine.protocol.frame.PathMetrics;
-import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
@@ -51,7 +50,7 @@ class MisbehaviourTest {
     MisbehaviourTest() {
         step(new Input.Join(List.of(), true));
         for (Member peer : List.of(EVE, ANN)) {
-            step(new Input.LinkUp(peer, null, Capability.LATEST_VERSION));
+            step(new Input.LinkUp(peer, null));
             receive(peer, new MembershipFrame.Gossip(List.of(new MemberRumor.Alive(peer, 0))));
         }
     }
@@ -196,7 +195,7 @@ class MisbehaviourTest {
         now += 60 * SECOND;
         step(new Input.Tick());
         assertThat(core.refusalOf(EVE)).isNull();
-        step(new Input.LinkUp(EVE, null, Capability.LATEST_VERSION));
+        step(new Input.LinkUp(EVE, null));
         framesUntilClosed(5_000, i -> run(EVE, (1L << 61) + i, 1));
         now += 61 * SECOND;
         step(new Input.Tick());
@@ -208,10 +207,8 @@ class MisbehaviourTest {
         framesUntilClosed(5_000, i -> run(EVE, (1L << 61) + i, 1));
         step(new Input.LinkDown(EVE.origin(), LinkLoss.LOCAL));
 
-        assertThat(step(new Input.LinkUp(EVE, null, Capability.LATEST_VERSION)))
-                .contains(new Effect.Close(EVE.origin()));
-        assertThat(step(new Input.LinkUp(ANN, null, Capability.LATEST_VERSION)))
-                .noneMatch(Effect.Close.class::isInstance);
+        assertThat(step(new Input.LinkUp(EVE, null))).contains(new Effect.Close(EVE.origin()));
+        assertThat(step(new Input.LinkUp(ANN, null))).noneMatch(Effect.Close.class::isInstance);
     }
 
     @Test

@@ -11,10 +11,10 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.frame.Relayed;
 import dev.grapevine.protocol.health.LinkMonitor;
 import dev.grapevine.protocol.step.Effect;
-import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.topics.DisseminationCore;
@@ -40,16 +40,17 @@ class RelayRouterTest {
     private final TreeSet<Origin> linked = new TreeSet<>(List.of(ANN.origin(), BEN.origin()));
     private final Map<Origin, Member> present =
             new TreeMap<>(Map.of(SELF.origin(), SELF, ANN.origin(), ANN, BEN.origin(), BEN, CLE.origin(), CLE));
-    private final PeerCapabilities capabilities = new PeerCapabilities();
+    private final TreeSet<Origin> reachable = new TreeSet<>(linked);
+    private final List<Origin> opened = new ArrayList<>();
     private final DisseminationCore topics = new DisseminationCore(
             SELF.origin(),
             DisseminationSettings.DEFAULT,
             new Random(1),
             present::containsKey,
-            new PeerCapabilities(),
+            reachable::contains,
             () -> 0);
     private final LinkMonitor links = new LinkMonitor(Duration.ZERO, 1, 0, change -> {});
-    private final RelayRouter detours = new RelayRouter(SELF, linked, links, topics, new TopicsOnly(), capabilities);
+    private final RelayRouter detours = new RelayRouter(SELF, linked, links, topics, new RouteRecorder(), reachable);
     private final List<Effect> effects = new ArrayList<>();
 
     RelayRouterTest() {
@@ -57,18 +58,18 @@ class RelayRouterTest {
         links.linkUp(BEN);
     }
 
-    private static final class TopicsOnly implements RelayRouter.Listener {
+    private final class RouteRecorder implements RelayRouter.Listener {
         @Override
         public void demand(Origin member) {}
 
         @Override
         public void opened(Member member) {
-            throw new AssertionError("The route of an older release was opened for stores and calls");
+            opened.add(member.origin());
         }
 
         @Override
         public void closed(Origin member) {
-            throw new AssertionError(member);
+            opened.remove(member);
         }
 
         @Override
@@ -104,19 +105,20 @@ class RelayRouterTest {
     }
 
     private static Effect toCleBy(Member relay) {
-        Relayed call = new Relayed(SELF.origin(), List.of(CLE.origin()), Lane.CONTROL, HERE);
+        Relayed call = new Relayed(SELF.origin(), List.of(CLE.origin()), Lane.CONTROL, HERE, ProtocolVersion.CURRENT);
         return new Effect.Send(relay.origin(), Lane.CONTROL, call);
     }
 
     @Test
-    void whoHasNoLinkForThreeSecondsIsCalledByWayOfOnePeerAfterTheOtherButNotOfTheFirstRelease() {
-        capabilities.infer(ANN.origin(), false);
+    void whoHasNoLinkForThreeSecondsIsCalledByWayOfOnePeerAfterTheOther() {
+        linked.remove(BEN.origin());
+        present.remove(BEN.origin());
         assertThat(tick(0)).isEmpty();
         assertThat(tick(2.9)).isEmpty();
         assertThat(tick(3)).containsExactly(toCleBy(ANN));
         assertThat(tick(3.2)).isEmpty();
         assertThat(tick(4)).containsExactly(toCleBy(ANN));
-        capabilities.infer(BEN.origin(), false);
+        linked.add(BEN.origin());
         List<Effect> calls = new ArrayList<>(tick(5));
         calls.addAll(tick(6));
         assertThat(calls).containsExactlyInAnyOrder(toCleBy(ANN), toCleBy(BEN));
@@ -127,11 +129,13 @@ class RelayRouterTest {
         Effect.Send said = new Effect.Send(CLE.origin(), Lane.BULK, PULL);
         assertThat(detours.route(said)).isEqualTo(said);
 
-        assertThat(receive(BEN, new Relayed(CLE.origin(), List.of(), Lane.CONTROL, HERE)))
+        assertThat(receive(BEN, new Relayed(CLE.origin(), List.of(), Lane.CONTROL, HERE, ProtocolVersion.CURRENT)))
                 .contains(toCleBy(BEN));
         assertThat(detours.route(said))
                 .isEqualTo(new Effect.Send(
-                        BEN.origin(), Lane.BULK, new Relayed(SELF.origin(), List.of(CLE.origin()), Lane.BULK, PULL)));
+                        BEN.origin(),
+                        Lane.BULK,
+                        new Relayed(SELF.origin(), List.of(CLE.origin()), Lane.BULK, PULL, ProtocolVersion.CURRENT)));
         assertThat(detours.tick(present, at(7.9), effects::add)).containsExactly(CLE);
         assertThat(detours.tick(present, at(8), effects::add)).isEmpty();
         assertThat(detours.route(said)).isEqualTo(said);
@@ -154,18 +158,22 @@ class RelayRouterTest {
     }
 
     @Test
-    void aRelayedPeerHasTheVersionOfItsRouteUntilThatCloses() {
-        capabilities.negotiate(ANN.origin(), 2);
+    void aRelayedPeerIsReachableUntilItsRouteCloses() {
+        assertThat(receive(ANN, new Relayed(CLE.origin(), List.of(), Lane.CONTROL, HERE, ProtocolVersion.OLDEST)))
+                .containsExactly(toCleBy(ANN));
+        assertThat(opened).containsExactly(CLE.origin());
+        assertThat(reachable).contains(CLE.origin());
 
-        List<Effect> answer = receive(ANN, new Relayed(CLE.origin(), List.of(), Lane.CONTROL, HERE, 2));
-
-        assertThat(answer)
-                .containsExactly(new Effect.Send(
-                        ANN.origin(),
-                        Lane.CONTROL,
-                        new Relayed(SELF.origin(), List.of(CLE.origin()), Lane.CONTROL, HERE, 2)));
-        assertThat(capabilities.commonVersion(CLE.origin())).isEqualTo(2);
         detours.linkDown(ANN.origin(), true, at(4), effects::add);
-        assertThat(capabilities.commonVersion(CLE.origin())).isEqualTo(1);
+
+        assertThat(opened).isEmpty();
+        assertThat(reachable).doesNotContain(CLE.origin());
+    }
+
+    @Test
+    void aPeerThatIsTooOldForALinkGetsNoRoute() {
+        assertThat(receive(ANN, new Relayed(CLE.origin(), List.of(), Lane.CONTROL, HERE, ProtocolVersion.OLDEST - 1)))
+                .isEmpty();
+        assertThat(opened).isEmpty();
     }
 }

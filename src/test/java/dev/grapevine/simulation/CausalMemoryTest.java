@@ -8,7 +8,6 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.StreamName;
-import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.topics.DisseminationCore;
 import java.util.HashSet;
@@ -34,7 +33,7 @@ class CausalMemoryTest {
             DisseminationSettings.DEFAULT,
             new SplittableRandom(1),
             present::contains,
-            new PeerCapabilities(),
+            peer -> false,
             () -> 0);
 
     private static Origin origin(long number) {

@@ -75,7 +75,7 @@ public sealed interface AntiEntropyFrame extends Frame
      * A delta: either new operations as they occur, or exactly those that the receiver is missing.
      *
      * @param store the store name
-     * @param operations at most {@value #MAX_ENTRIES} operations, in ascending order per origin; from version 7, none
+     * @param operations at most {@value #MAX_ENTRIES} operations, in ascending order per origin; none
      *     to mark the end of an answer
      */
     record Operations(String store, List<Operation> operations) implements AntiEntropyFrame {
@@ -106,7 +106,7 @@ public sealed interface AntiEntropyFrame extends Frame
             boolean request,
             @Nullable Long sum) implements AntiEntropyFrame {
 
-        /** Creates a digest without a content hash, as release 0.1.0 sends it. */
+        /** Creates a digest without a content hash. */
         public StoreDigest(String store, CausalContext context, boolean request) {
             this(store, context, request, null);
         }
@@ -133,12 +133,11 @@ public sealed interface AntiEntropyFrame extends Frame
     }
 
     /**
-     * Requests confirmation that the receiver has applied the sender's writes, or requests its causal context.
+     * Requests the receiver's causal context, which shows whether it has applied the sender's writes.
      *
      * @param store the store name
      * @param number the request id, from 1, which the response echoes
-     * @param upTo the sender's operation up to which all must be applied, or null to request the context. A receiver
-     *     that is missing any of them does not respond
+     * @param upTo sent as null and ignored; it keeps its place in the layout
      * @param census the hash of the sender's census, which a voter must share; 0 if it has none
      */
     record AppliedQuery(String store, long number, @Nullable Dot upTo, long census) implements AntiEntropyFrame {
@@ -187,7 +186,7 @@ public sealed interface AntiEntropyFrame extends Frame
     record StateRequest(
             String store, long session, @Nullable Cursor cursor, int chunks) implements AntiEntropyFrame {
 
-        /** Creates a request for a single chunk, as release 0.1.0 sends it. */
+        /** Creates a request for a single chunk. */
         public StateRequest(String store, long session, @Nullable Cursor cursor) {
             this(store, session, cursor, 1);
         }

@@ -83,7 +83,7 @@ public sealed interface MembershipFrame extends Frame {
      * @param members the number of members in the view, at least 0
      * @param hash a hash over all members; equal views have equal hashes
      * @param rumors piggybacked updates
-     * @param reported whether the sender has reported all of these members to its application; false from 0.3.0
+     * @param reported whether the sender has reported all of these members to its application
      */
     record SyncDigest(int members, long hash, List<MemberRumor> rumors, boolean reported) implements MembershipFrame {
         /** Creates a digest that does not say whether its members are reported. */

@@ -7,7 +7,7 @@ import dev.grapevine.protocol.frame.CallMessage;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
-/** Identifies an enqueued job to its worker. It travels as a header, so that a 0.3.0 worker can run the job too. */
+/** Identifies an enqueued job to its worker. It travels as a header. */
 public record JobTag(long serial, String id) {
 
     public static final String HEADER = "grapevine-job";

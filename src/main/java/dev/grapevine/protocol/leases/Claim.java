@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param version differs in each write of the member
  * @param ticket the position of a waiting member
  * @param expiry how long other members respect the entry at most after they first see it, in nanoseconds
- * @param timeout how long they respect it without a heartbeat of its member. 0.4.0 ignores this field
+ * @param timeout how long they respect it without a heartbeat of its member
  */
 public record Claim(State state, long token, long version, long ticket, long expiry, long timeout) {
 

@@ -14,7 +14,7 @@ import java.util.Set;
 /**
  * Renews all claims with the same terms together, with one heartbeat and one confirmation.
  *
- * <p>0.4.0 ignores heartbeats, and may join at any time. So each claim also has an expiry of its own, and is rewritten
+ * <p>Each claim also has an expiry of its own, which peers honour, and is rewritten
  * before that. The expiry grows with the number of claims, which keeps the rate of those writes constant.
  *
  * <p>Under {@code all()}, half of the members confirm a renewal, because an acquisition reads the holder itself. That

@@ -51,9 +51,8 @@ public sealed interface Input {
      * @param peer the peer as it described itself in the handshake
      * @param dialled the address of the {@link Effect.Dial} that opened the link, which may differ from the peer's
      *     advertised address; null if the peer opened it
-     * @param version the newest protocol version in the peer's hello
      */
-    record LinkUp(Member peer, @Nullable Address dialled, int version) implements OfLink {}
+    record LinkUp(Member peer, @Nullable Address dialled) implements OfLink {}
 
     /** The link to a peer is closed. */
     record LinkDown(Origin peer, LinkLoss cause) implements OfLink {}

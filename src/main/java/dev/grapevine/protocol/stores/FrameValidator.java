@@ -41,7 +41,7 @@ final class FrameValidator {
 
     /** Returns why a frame of operations is invalid, or null if it is valid. */
     static @Nullable String problem(Operations frame) {
-        if (frame.operations().isEmpty() || frame.operations().size() > AntiEntropyFrame.MAX_ENTRIES) {
+        if (frame.operations().size() > AntiEntropyFrame.MAX_ENTRIES) {
             return "operation count out of range: " + frame.operations().size();
         }
         for (Operation operation : frame.operations()) {

@@ -24,8 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A writer continues under a later epoch if its clock falls behind its horizon, or a new write would count as
  * removed. Once a writer has stopped or changed its epoch, any member drops the exceptions whose tombstones have all
- * its writes. Members of 0.3.0 forward horizons but neither publish nor apply them, so a write behind a horizon is
- * removed by an ordinary operation.
+ * its writes. A write behind a horizon is removed by an ordinary operation.
  */
 final class HorizonPublisher {
 

@@ -282,7 +282,7 @@ final class InitialSyncTracker {
 
     private void checkData(Cluster cluster, Progress progress, Time now) {
         sources().forEach(peer -> {
-            // Version 0.1.0 sends no list. Unlike a peer that has failed, it does send its members.
+            // A missing list is not awaited once the peer is quiet, and its members and stores are known.
             if (peer.list == null && !(peer.isQuiet(now) && cluster.knowsAllOf.test(peer.origin))) {
                 progress.add(DATA, "the stores of " + peer.origin);
             }

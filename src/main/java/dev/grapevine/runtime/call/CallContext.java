@@ -88,7 +88,6 @@ record CallContext(
         } catch (Throwable error) {
             String reason = CallErrors.describe(error);
             observer.rejected(RejectReason.UNDECODABLE, name.name() + ": " + reason);
-            // Senders of 0.4.0 recognize an undecodable job by this type and text.
             throw new IllegalArgumentException(
                     "Cannot decode the payload with codec " + codec.name() + ": " + reason, error);
         }

@@ -141,7 +141,7 @@ public final class NodeHandshake implements Handshake {
         if (remote.minVersion() > Hello.PROTOCOL_VERSION || remote.version() < Hello.MIN_PROTOCOL_VERSION) {
             return DialFailure.WRONG_VERSION;
         }
-        // Before the check of ids, which another deployment may share. An older release sends no extension.
+        // Before the check of ids, which another deployment may share. A custom transport may pass no extension.
         DialFailure foreign = deployment == null || extension.length() == 0
                 ? null
                 : deployment.judge(remote.member(), extension, dialled);

@@ -58,7 +58,7 @@ final class PeerLink {
     }
 
     Input linkUp(@Nullable Address dialled) {
-        return new Input.LinkUp(link.remote().member(), dialled, link.remote().version());
+        return new Input.LinkUp(link.remote().member(), dialled);
     }
 
     Outbox outbox(Lane lane) {

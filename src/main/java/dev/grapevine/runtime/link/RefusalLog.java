@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.link;
 
 import dev.grapevine.membership.Address;
+import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.step.DialFailure;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -24,6 +25,11 @@ public final class RefusalLog {
 
     private static final long REPEAT_INTERVAL = 10 * MINUTE;
 
+    /** Also fits a newer peer, since a refused dialler does not learn the peer's version. */
+    private static final String UPGRADE_ADVICE =
+            ". Only adjacent releases form a cluster: upgrade older members through " + ProtocolVersion.OLDEST_RELEASE
+                    + ", one release at a time";
+
     private final LongSupplier nanos;
     private final Consumer<String> warn;
     private final Map<String, Long> warnedAt = new LinkedHashMap<>();
@@ -44,10 +50,11 @@ public final class RefusalLog {
      * @param detail the text to log
      */
     public void refused(Address address, DialFailure failure, String detail) {
-        boolean misconfigured = failure == DialFailure.FOREIGN_CLUSTER || failure == DialFailure.WRONG_VERSION;
         wasRefused |= failure == DialFailure.NOT_TRUSTED;
-        if (misconfigured) {
+        if (failure == DialFailure.FOREIGN_CLUSTER) {
             warn(address.toString(), detail);
+        } else if (failure == DialFailure.WRONG_VERSION) {
+            warn(address.toString(), detail + UPGRADE_ADVICE);
         }
     }
 

@@ -10,7 +10,6 @@ import org.jspecify.annotations.NullMarked;
 //   memory budget.
 // - FeedHandover copies the buffer of a peer before a new instance subscribes. For 90 s it also fetches what members
 //   that had just left still publish, and repairs the gaps that their departure causes.
-// - KeyResponder answers the key lookups of an earlier release.
 // - ReplayBuffer, KeyIndex and KeyLog hold the recent messages in order of arrival, their positions by key, and the
 //   state of each publisher. They are pure.
 // - Cursor encodes a client's position. ReplayReader decides what the client is owed and when it is reset. Both are

@@ -72,24 +72,6 @@ class CallSessionTest {
     }
 
     @Test
-    void aSegmentForAnOlderPeerIsRetransmittedAfterOneTwoAndThenEveryFourSeconds() {
-        node.peersAnswerPolls = false;
-        ScriptedPeer peer = new ScriptedPeer(node, 2, OFFER);
-        node.apply(request(1, Bytes.EMPTY));
-        List<CallSegment> first = node.takeSegments(PEER);
-        assertThat(first).singleElement().extracting(CallSegment::messages).isEqualTo(List.of(call(1, SERVICE)));
-        for (int millis : new int[] {1_000, 2_000, 4_000, 4_000}) {
-            node.advance(millis - CoreDriver.TICK_MILLIS);
-            assertThat(node.takeSegments(PEER)).isEmpty();
-            node.advance(CoreDriver.TICK_MILLIS);
-            assertThat(node.takeSegments(PEER)).isEqualTo(first);
-        }
-        peer.acknowledge(first.get(0).sequence());
-        node.advance(10_000);
-        assertThat(node.takeSegments(PEER)).isEmpty();
-    }
-
-    @Test
     void segmentsOutOfOrderAndDuplicatesAreAcknowledgedButNotDelivered() {
         node.apply(new CallCommand.Serve(1, SERVICE, 64));
         node.takeEvents();
@@ -296,17 +278,15 @@ class CallSessionTest {
     }
 
     @Test
-    void anEarlierReleaseIsToldOfAnUndecodableJobAsAFailure() {
+    void anUndecodableJobIsReportedWithItsOwnStatus() {
         node.apply(new CallCommand.Serve(1, QUEUE, 1));
         node.takeEvents();
         ScriptedPeer peer = new ScriptedPeer(node, 2);
         peer.take();
-        for (Status expected : List.of(Status.UNDECODABLE, Status.FAILED)) {
-            node.peersFlagUndecodable = expected == Status.UNDECODABLE;
-            peer.send(call(7, QUEUE));
-            node.finish(node.takeExecute(), Status.UNDECODABLE);
-            assertThat(peer.take()).containsExactly(new Reply(7, expected, 1, Bytes.EMPTY));
-        }
+
+        peer.send(call(7, QUEUE));
+        node.finish(node.takeExecute(), Status.UNDECODABLE);
+        assertThat(peer.take()).containsExactly(new Reply(7, Status.UNDECODABLE, 1, Bytes.EMPTY));
     }
 
     @Test

@@ -16,7 +16,6 @@ import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallCommand.Emit;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.CallEvent.Execute;
-import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Phase;
@@ -39,9 +38,6 @@ final class CoreDriver implements ClusterView {
 
     final List<Member> wantedLinks = new ArrayList<>();
 
-    boolean peersMoveRequests = true;
-    boolean peersAnswerPolls = true;
-    boolean peersFlagUndecodable = true;
     boolean peersHaveLeft;
     boolean isPartial;
     boolean hasUnstoredData;
@@ -103,7 +99,7 @@ final class CoreDriver implements ClusterView {
 
     void linkUp(Member peer) {
         present.put(peer.origin(), peer);
-        step(calls -> calls.linkUp(peer, true));
+        step(calls -> calls.linkUp(peer));
     }
 
     void linkDown(Member peer) {
@@ -174,15 +170,6 @@ final class CoreDriver implements ClusterView {
     @Override
     public LinkState linkState(Origin peer) {
         return LinkState.HEALTHY;
-    }
-
-    @Override
-    public boolean supports(Origin peer, Capability capability) {
-        return switch (capability) {
-            case FAILOVER -> peersAnswerPolls;
-            case UNDECODABLE_FLAG -> peersFlagUndecodable;
-            default -> peersMoveRequests;
-        };
     }
 
     @Override

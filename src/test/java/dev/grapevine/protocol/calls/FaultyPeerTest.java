@@ -186,8 +186,7 @@ class FaultyPeerTest {
     }
 
     @Test
-    void aSegmentFromAMemberWithoutSupportForCallsIsRejected() {
-        node.step(core -> core.linkUp(member(3), false));
+    void aSegmentFromAMemberWithoutALinkIsRejected() {
         node.receive(member(3), new CallSegment(1, 0, 0, 0, List.of()));
         assertThat(node.takeSegments(member(3))).isEmpty();
         assertRejected(RejectReason.INVALID_RANGE, member(3));

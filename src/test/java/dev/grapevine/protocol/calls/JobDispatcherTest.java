@@ -28,8 +28,6 @@ import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class JobDispatcherTest {
 
@@ -181,10 +179,8 @@ class JobDispatcherTest {
         assertThat(runAll(worker)).containsExactly(3L, 1L, 2L);
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void anUndecodableJobKeepsItsOnlyAttemptForAWorkerThatStartsLater(boolean isFlagged) {
-        node.peersFlagUndecodable = isFlagged;
+    @Test
+    void anUndecodableJobKeepsItsOnlyAttemptForAWorkerThatStartsLater() {
         ScriptedPeer old = worker(2, 1);
         node.apply(stored(1));
         refuseToDecodeFor(300, old);
@@ -331,9 +327,7 @@ class JobDispatcherTest {
     private void refuseToDecodeFor(int seconds, ScriptedPeer worker) {
         for (int second = 0; second < seconds; second++) {
             node.advance(1_000);
-            jobs(worker)
-                    .forEach(id -> worker.send(new Reply(
-                            id, node.peersFlagUndecodable ? Status.UNDECODABLE : Status.FAILED, 0, UNDECODABLE)));
+            jobs(worker).forEach(id -> worker.send(new Reply(id, Status.UNDECODABLE, 0, UNDECODABLE)));
         }
     }
 

@@ -121,7 +121,6 @@ class LossyLinkTest {
 
         Side(int number, int peerNumber, long seed, Random random) {
             this.node = new CoreDriver(number);
-            node.peersAnswerPolls = seed % 3 != 0;
             this.peer = member(peerNumber);
             this.peerNumber = peerNumber;
             this.seed = seed;

@@ -79,15 +79,6 @@ class WaitingRequestTest {
         }
 
         @Test
-        void aCallerOfAnOlderVersionReceivesNoNotices() {
-            node.peersMoveRequests = false;
-            node.advance(200);
-            startNext();
-
-            assertThat(caller.take()).containsExactly(reply(1, Status.COMPLETED));
-        }
-
-        @Test
         void onlyARequestThatHasNotStartedIsReturned() {
             caller.send(new Withdraw(1), new Withdraw(2));
 

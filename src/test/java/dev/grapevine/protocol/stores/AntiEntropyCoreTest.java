@@ -19,6 +19,8 @@ import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotRange;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Inventory;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.InventoryQuery;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.frame.Lane;
@@ -152,11 +154,13 @@ class AntiEntropyCoreTest {
 
     @Test
     void aNewLinkIsToldWhatWasAppliedAndWhoLacksItAsks() {
+        Effect inventory = new Effect.Send(PEER, Lane.DATA, new InventoryQuery(InventoryQuery.FIRST, 0));
         at.write("k", "v");
-        assertThat(at.linkUp(PEER)).containsExactly(new Effect.Send(PEER, Lane.DATA, tells(Map.of(SELF, 1L))));
+        assertThat(at.linkUp(PEER))
+                .containsExactly(new Effect.Send(PEER, Lane.DATA, tells(Map.of(SELF, 1L))), inventory);
 
         Fixture other = new Fixture(AntiEntropySettings.DEFAULT);
-        assertThat(other.linkUp(PEER)).isEmpty();
+        assertThat(other.linkUp(PEER)).containsExactly(inventory);
         assertThat(other.receive(PEER, tells(Map.of(PEER, 3L))))
                 .containsExactly(new Effect.Send(PEER, Lane.BULK, asks(Map.of())));
     }
@@ -173,6 +177,7 @@ class AntiEntropyCoreTest {
                 .containsExactly(
                         new Effect.Send(THIRD, Lane.BULK, new Operations(STORE, List.of(b1, a3, b2))),
                         new Effect.Noted(ProtocolEvent.SYNC_OPERATIONS_SENT, 3),
+                        new Effect.Send(THIRD, Lane.BULK, new Operations(STORE, List.of())),
                         new Effect.Send(
                                 THIRD,
                                 Lane.BULK,
@@ -201,6 +206,7 @@ class AntiEntropyCoreTest {
         assertThat(at.receive(THIRD, tells(Map.of(PEER, 2L)))).isEmpty();
         assertThat(at.receive(PEER, tells(Map.of(PEER, 2L)))).isEmpty();
         at.receive(PEER, put(PEER, 1, 0, "k", "a"));
+        at.receive(PEER, new Operations(STORE, List.of())); // ends the answer
         assertThat(at.receive(PEER, tells(Map.of(PEER, 2L))))
                 .containsExactly(new Effect.Send(PEER, Lane.BULK, asks(Map.of(PEER, 1L))));
         at.linkDown(PEER);
@@ -234,6 +240,7 @@ class AntiEntropyCoreTest {
         for (int i = 0; i < 60; i++) {
             tiny.write("k" + i, "0123456789");
         }
+        tiny.receive(PEER, asks(Map.of())); // the first answer to a peer is shorter
         List<Effect> answer = tiny.receive(PEER, asks(Map.of()));
         List<Operations> frames = sent(answer, Operations.class);
         assertThat(frames)
@@ -251,6 +258,7 @@ class AntiEntropyCoreTest {
     void anIdleStoreBacksOffFromOneToTenSecondsAndSendsNothingButDigests() {
         at.write("k", "v");
         at.linkUp(PEER);
+        at.receive(PEER, new Inventory(InventoryQuery.FIRST, null, false, 2, List.of(), false, 0));
         List<Long> rounds = new ArrayList<>();
         for (int tick = 0; tick < 20 * 120; tick++) {
             List<Effect> effects = at.tick();

@@ -15,7 +15,6 @@ import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Lifecycle;
-import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.Time;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -45,12 +44,7 @@ class CloudSyncTest {
     void start() {
         for (int i = 0; i < 2; i++) {
             cores[i] = new AntiEntropyCore(
-                    IDS[i],
-                    new Lifecycle(),
-                    AntiEntropySettings.DEFAULT,
-                    new SplittableRandom(i),
-                    now,
-                    new PeerCapabilities());
+                    IDS[i], new Lifecycle(), AntiEntropySettings.DEFAULT, new SplittableRandom(i), now);
         }
     }
 

@@ -1,7 +1,6 @@
 package dev.grapevine.protocol.stores;
 
 import dev.grapevine.bytes.Bytes;
-import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
@@ -9,12 +8,10 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
-import dev.grapevine.protocol.frame.AntiEntropyFrame.StateChunk;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
-import dev.grapevine.protocol.step.Capability;
+import dev.grapevine.protocol.frame.ContextFrame;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Lifecycle;
-import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
@@ -43,9 +40,6 @@ final class CoreNetwork {
 
     double loss;
 
-    /** A member that speaks as the first release did, or -1. */
-    int ofFirstRelease = -1;
-
     /** By the clock if it is 0. */
     long epochOfNextStart;
 
@@ -58,9 +52,6 @@ final class CoreNetwork {
     /** How far each member's wall clock is ahead. */
     final long[] skewMillis;
 
-    /** Whether links announce the latest protocol version, so that members exchange inventories. */
-    boolean negotiates;
-
     double duplication;
     long maxLatencyMillis = 20;
 
@@ -69,7 +60,6 @@ final class CoreNetwork {
     private final OriginPruner.Limits named;
     private final List<Member> members = new ArrayList<>();
     private final boolean[][] linked;
-    private final Map<Origin, PeerCapabilities> capabilities = new TreeMap<>();
     private final Map<Origin, Lifecycle> lifecycles = new TreeMap<>();
     private final PriorityQueue<Arrival> inFlight =
             new PriorityQueue<>(Comparator.comparingLong(Arrival::at).thenComparingLong(Arrival::order));
@@ -79,7 +69,7 @@ final class CoreNetwork {
     private long order;
     long operationsSent;
     long framesSent;
-    long digestsSent;
+    long uncompressedDigests;
     long transfers;
     long changesThatChangedNothing;
 
@@ -120,15 +110,13 @@ final class CoreNetwork {
     }
 
     private AntiEntropyCore core(Origin origin) {
-        capabilities.put(origin, new PeerCapabilities());
         return new AntiEntropyCore(
                 origin,
                 lifecycles.computeIfAbsent(origin, added -> new Lifecycle()),
                 settings,
                 named,
                 random.split(),
-                time((int) origin.id().low() - 1),
-                capabilities.get(origin));
+                time((int) origin.id().low() - 1));
     }
 
     private Time time() {
@@ -148,10 +136,6 @@ final class CoreNetwork {
             linked[a][b] = true;
             linked[b][a] = true;
             changed(a, b, MemberStatus.ALIVE);
-            if (negotiates) {
-                capabilities.get(members.get(a).origin).negotiate(members.get(b).origin, Capability.LATEST_VERSION);
-                capabilities.get(members.get(b).origin).negotiate(members.get(a).origin, Capability.LATEST_VERSION);
-            }
             step(a, out -> members.get(a).core.linkUp(members.get(b).origin, time(), out::add));
             step(b, out -> members.get(b).core.linkUp(members.get(a).origin, time(), out::add));
         }
@@ -241,7 +225,20 @@ final class CoreNetwork {
     private void arrive(Arrival arrival) {
         Member to = members.get(arrival.to);
         if (to.origin.equals(arrival.toLife)) {
-            step(arrival.to, out -> to.core.receive(arrival.from, arrival.frame, time(arrival.to), out::add));
+            step(arrival.to, out -> receive(arrival.to, arrival.from, arrival.frame, out));
+        }
+    }
+
+    private void receive(int at, Origin from, AntiEntropyFrame frame, List<Effect> out) {
+        if (frame instanceof ContextFrame compressed) {
+            core(at).expand(
+                            from,
+                            compressed,
+                            (sender, restored) -> receive(at, sender, restored, out),
+                            time(at),
+                            out::add);
+        } else {
+            core(at).receive(from, frame, time(at), out::add);
         }
     }
 
@@ -307,10 +304,10 @@ final class CoreNetwork {
         if (!linked[from][to] || !members.get(to).origin.equals(send.to())) {
             return;
         }
-        AntiEntropyFrame frame = (AntiEntropyFrame) send.frame();
-        frame = from == ofFirstRelease || to == ofFirstRelease ? asReadByFirstRelease(frame) : frame;
+        AntiEntropyFrame frame =
+                (AntiEntropyFrame) core(from).compress(send, time(from)).frame();
         framesSent++;
-        digestsSent += frame instanceof StoreDigest ? 1 : 0;
+        uncompressedDigests += frame instanceof StoreDigest ? 1 : 0;
         if (send.frame() instanceof Operations operations) {
             operationsSent += operations.operations().size();
         }
@@ -319,26 +316,6 @@ final class CoreNetwork {
             long at = millis + 1 + random.nextLong(maxLatencyMillis);
             inFlight.add(new Arrival(at, order++, to, send.to(), members.get(from).origin, frame));
         }
-    }
-
-    /** Without the fields that the first release neither reads nor sends. */
-    private static AntiEntropyFrame asReadByFirstRelease(AntiEntropyFrame frame) {
-        if (frame instanceof StoreDigest digest) {
-            return new StoreDigest(digest.store(), withoutForgotten(digest.context()), digest.request());
-        } else if (frame instanceof StateChunk chunk) {
-            return new StateChunk(
-                    chunk.store(),
-                    chunk.session(),
-                    chunk.from(),
-                    chunk.to(),
-                    chunk.entries(),
-                    withoutForgotten(chunk.context()));
-        }
-        return frame;
-    }
-
-    private static CausalContext withoutForgotten(CausalContext context) {
-        return new CausalContext(context.runs(), context.cloud());
     }
 
     int noted(ProtocolEvent event) {

@@ -12,7 +12,6 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Lifecycle;
-import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import java.time.Duration;
@@ -35,8 +34,7 @@ final class Fixture {
     private List<Effect> effects = new ArrayList<>();
 
     Fixture(AntiEntropySettings settings) {
-        core = new AntiEntropyCore(
-                SELF, new Lifecycle(), settings, new SplittableRandom(1), now, new PeerCapabilities());
+        core = new AntiEntropyCore(SELF, new Lifecycle(), settings, new SplittableRandom(1), now);
     }
 
     static Origin member(int number) {

@@ -84,8 +84,7 @@ class FrameRejectionTest {
     }
 
     @Test
-    void tooManyOperationsOrNoneAndTooManySupersededDots() {
-        assertRejected(RejectReason.INVALID_RANGE, new Operations(STORE, List.of()));
+    void tooManyOperationsAndTooManySupersededDots() {
         assertRejected(
                 RejectReason.INVALID_RANGE,
                 new Operations(

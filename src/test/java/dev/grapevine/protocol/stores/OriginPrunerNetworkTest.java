@@ -119,62 +119,6 @@ class OriginPrunerNetworkTest {
     }
 
     @Test
-    @Tag("full")
-    void aMemberOfTheFirstReleaseThatJoinsAfterwardsIsFilledAndWritesAndNothingMoreIsForgotten() {
-        for (long seed = 0; seed < SEEDS; seed++) {
-            CoreNetwork net = new CoreNetwork(4, AntiEntropySettings.DEFAULT, FEW, new SplittableRandom(seed));
-            Map<String, String> expected = new TreeMap<>();
-            net.linkAll();
-            for (int i = 0; i < 60; i++) {
-                net.restart(i % 4);
-                net.linkAll();
-                net.run(1000);
-                net.write(i % 4, "k" + i % 50, "v" + i);
-                expected.put("k" + i % 50, "v" + i);
-                net.run(2000);
-            }
-            assertThat(net.named(0)).isLessThan(40);
-            net.restart(3);
-            net.ofFirstRelease = 3;
-            net.linkAll();
-            net.run(20_000);
-            assertThat(net.content(3)).as("seed %d", seed).isEqualTo(expected);
-            int named = net.named(0);
-            net.write(3, "k1", "mine");
-            expected.put("k1", "mine");
-            net.write(0, "k20", null);
-            expected.remove("k20");
-            net.write(3, "k21", null);
-            expected.remove("k21");
-            for (int i = 0; i < 30; i++) {
-                net.restart(i % 3);
-                net.linkAll();
-                net.run(3000);
-                net.write(i % 3, "k" + i, "w" + i);
-                expected.put("k" + i, "w" + i);
-                net.run(3000);
-            }
-            net.run(10_000);
-            for (int i = 0; i < 4; i++) {
-                assertThat(net.content(i)).as("seed %d at %d", seed, i).isEqualTo(expected);
-            }
-            assertThat(net.named(0)).isGreaterThanOrEqualTo(named + 30);
-            assertThat(net.noted(ProtocolEvent.STATE_DIVERGED))
-                    .as("seed %d", seed)
-                    .isZero();
-            long transfers = net.transfers;
-            net.run(60_000);
-            assertThat(net.transfers).as("seed %d: idle", seed).isEqualTo(transfers);
-            net.ofFirstRelease = -1;
-            net.restart(3);
-            net.linkAll();
-            net.run(60_000);
-            assertThat(net.content(3)).as("seed %d", seed).isEqualTo(expected);
-            assertThat(net.named(0)).as("seed %d", seed).isLessThan(40);
-        }
-    }
-
-    @Test
     void aMemberWhoseClockIsBehindThoseOfTheForgottenWritesAllTheSame() {
         CoreNetwork net = new CoreNetwork(4, AntiEntropySettings.DEFAULT, FEW, new SplittableRandom(3));
         net.linkAll();
@@ -218,10 +162,10 @@ class OriginPrunerNetworkTest {
         net.run(30_000);
         assertThat(net.named(0)).isBetween(40, 80);
         long frames = net.framesSent;
-        long digests = net.digestsSent;
+        long digests = net.uncompressedDigests;
         net.run(60_000);
         assertThat(net.framesSent - frames).isBetween(15L, 30L);
-        assertThat(net.digestsSent).isEqualTo(digests);
+        assertThat(net.uncompressedDigests).isEqualTo(digests);
         net.write(0, "k0", "last");
         net.run(10_000);
         assertThat(net.content(2)).containsEntry("k0", "last").hasSize(7);

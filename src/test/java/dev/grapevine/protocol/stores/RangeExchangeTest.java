@@ -46,7 +46,7 @@ class RangeExchangeTest {
     private final Fixture away = new Fixture(AntiEntropySettings.DEFAULT);
 
     /** Both hold the same, then the peer applies more. */
-    private List<Effect> offer(int size, boolean tellsSums) {
+    private List<Effect> offer(int size) {
         peer.linkUp(PEER);
         away.linkUp(PEER);
         for (int i = 1; i <= size; i++) {
@@ -56,8 +56,7 @@ class RangeExchangeTest {
         peer.receive(PEER, put(PEER, size + 1, 1, "k7", "new", new Dot(PEER, 7)));
         away.pass(Duration.ofSeconds(1));
         CausalContext context = context(size + 1);
-        away.receive(
-                PEER, tellsSums ? new StoreDigest(STORE, context, false, 1L) : new StoreDigest(STORE, context, false));
+        away.receive(PEER, new StoreDigest(STORE, context, false, 1L));
         return away.receive(PEER, new StateOffer(STORE));
     }
 
@@ -67,7 +66,7 @@ class RangeExchangeTest {
 
     @Test
     void onlyWhatDiffersIsSent() {
-        ArrayDeque<RangeQuery> queries = new ArrayDeque<>(sent(offer(SIZE, true), RangeQuery.class));
+        ArrayDeque<RangeQuery> queries = new ArrayDeque<>(sent(offer(SIZE), RangeQuery.class));
         assertThat(queries).hasSize(1);
         int entries = 0;
         List<Effect> last = List.of();
@@ -88,16 +87,14 @@ class RangeExchangeTest {
     }
 
     @Test
-    void whoHoldsLittleAndWhoeverIsOfferedTheStateByTheFirstReleaseFetchesItWhole() {
-        assertThat(sent(offer(StateFetcher.MIN_KEYS_TO_RECONCILE - 1, true), StateRequest.class))
+    void whoHoldsLittleFetchesTheWholeState() {
+        assertThat(sent(offer(StateFetcher.MIN_KEYS_TO_RECONCILE - 1), StateRequest.class))
                 .hasSize(1);
-        RangeExchangeTest other = new RangeExchangeTest();
-        assertThat(sent(other.offer(SIZE, false), StateRequest.class)).hasSize(1);
     }
 
     @Test
     void anUnansweredQuestionIsAskedAgainAndThenTheWholeStateIsFetched() {
-        RangeQuery first = sent(offer(SIZE, true), RangeQuery.class).get(0);
+        RangeQuery first = sent(offer(SIZE), RangeQuery.class).get(0);
         away.pass(Duration.ofMillis(1250));
         assertThat(sent(away.tick(), RangeQuery.class)).containsExactly(first);
         away.pass(Duration.ofMillis(3750));
@@ -107,7 +104,7 @@ class RangeExchangeTest {
 
     @Test
     void aPeerThatCannotTellOfARangeIsAskedForTheWholeState() {
-        long session = sent(offer(SIZE, true), RangeQuery.class).get(0).session();
+        long session = sent(offer(SIZE), RangeQuery.class).get(0).session();
         assertThat(sent(away.receive(PEER, outline(session, SIZE, Cut.NONE)), StateRequest.class))
                 .hasSize(1);
         // What was under way is no fault of the peer's.
@@ -117,7 +114,7 @@ class RangeExchangeTest {
 
     @Test
     void aStateWhoseSumIsAnotherThanWasToldIsFetchedWhole() {
-        long session = sent(offer(SIZE, true), RangeQuery.class).get(0).session();
+        long session = sent(offer(SIZE), RangeQuery.class).get(0).session();
         assertThat(sent(away.receive(PEER, outline(session, 0, Cut.NONE)), StateRequest.class))
                 .hasSize(1);
         assertThat(away.entries()).hasSize(SIZE);
@@ -125,7 +122,7 @@ class RangeExchangeTest {
 
     @Test
     void outlinesThatMakeNoSenseAreRefused() {
-        long session = sent(offer(SIZE, true), RangeQuery.class).get(0).session();
+        long session = sent(offer(SIZE), RangeQuery.class).get(0).session();
         Bytes a = bytes("a");
         Bytes b = bytes("b");
         for (Cut cut : List.of(
@@ -147,7 +144,7 @@ class RangeExchangeTest {
 
     @Test
     void sumsAndEntriesThatMakeNoSenseAreRefused() {
-        long session = sent(offer(SIZE, true), RangeQuery.class).get(0).session();
+        long session = sent(offer(SIZE), RangeQuery.class).get(0).session();
         List<RangeQuery> asked = sent(
                 away.receive(PEER, outline(session, SIZE, new Cut(Bytes.EMPTY, List.of(bytes("k5")), sums(2)))),
                 RangeQuery.class);
@@ -165,7 +162,7 @@ class RangeExchangeTest {
 
     @Test
     void entriesThatContradictThemselvesAreRefused() {
-        long session = sent(offer(SIZE, true), RangeQuery.class).get(0).session();
+        long session = sent(offer(SIZE), RangeQuery.class).get(0).session();
         // Nothing is held here from "x" on, so the entries are asked for at once.
         Cut cut = new Cut(Bytes.EMPTY, List.of(bytes("x")), bytes("any sums"));
         List<RangeQuery> asked = sent(away.receive(PEER, outline(session, 4, cut)), RangeQuery.class);
@@ -183,7 +180,7 @@ class RangeExchangeTest {
 
     @Test
     void questionsThatMakeNoSenseAreRefused() {
-        offer(SIZE, true);
+        offer(SIZE);
         peer.receive(PEER, new RangeQuery(STORE, 7, 0, false, List.of()));
         for (RangeQuery query : List.of(
                 new RangeQuery(STORE, 7, 0, false, List.of(new Span(0, 1))),

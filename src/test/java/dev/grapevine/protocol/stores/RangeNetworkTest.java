@@ -6,7 +6,6 @@ import dev.grapevine.TestScale;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -71,19 +70,5 @@ class RangeNetworkTest {
             net.write(random.nextInt(net.size()), key, random.nextInt(3) == 0 ? null : "w" + i);
             net.run(random.nextInt(pause));
         }
-    }
-
-    @Test
-    void aMemberOfTheFirstReleaseIsGivenTheWholeState() {
-        SplittableRandom random = new SplittableRandom(1);
-        CoreNetwork net = filled(2, random);
-        net.cut(0, 1);
-        net.ofFirstRelease = 1;
-        write(net, random, 200, 5);
-        net.link(0, 1);
-        net.run(20_000);
-        assertThat(net.areEqual()).isTrue();
-        assertThat(net.noted(ProtocolEvent.STATE_TRANSFERRED)).isPositive();
-        assertThat(net.noted(ProtocolEvent.STATE_COMPARED)).isZero();
     }
 }

@@ -184,6 +184,8 @@ class ReplicaNetworkTest {
         int each = 100;
         CoreNetwork net = new CoreNetwork(n, AntiEntropySettings.DEFAULT, new SplittableRandom(7));
         net.linkAll();
+        net.run(1000);
+        long linkUpFrames = net.framesSent;
         for (int i = 0; i < n * each; i++) {
             net.write(i % n, "k" + i, "v" + i);
             net.run(5);
@@ -194,7 +196,9 @@ class ReplicaNetworkTest {
         assertThat((double) net.operationsSent / bound)
                 .as("operations sent, relative to n(n-1)T")
                 .isBetween(1.0, 1.05);
-        assertThat(net.framesSent - net.operationsSent).as("digests").isLessThan(1000);
+        assertThat(net.framesSent - linkUpFrames - net.operationsSent)
+                .as("digests")
+                .isLessThan(1000);
     }
 
     @Test

@@ -36,7 +36,6 @@ class StaleVolumeTest {
     private static CoreNetwork network(OriginPruner.Limits limits, long seed) {
         CoreNetwork network = new CoreNetwork(MEMBERS, AntiEntropySettings.DEFAULT, limits, new SplittableRandom(seed));
         network.maxLatencyMillis = 1; // links keep the order
-        network.negotiates = true;
         network.linkAll();
         network.run(1500);
         return network;

@@ -125,7 +125,7 @@ class StoreTombstonesTest {
         assertThat(IntStream.range(1, 4).mapToObj(network::content)).containsOnly(network.content(0));
         assertThat(network.isShownAsHeld()).isTrue();
         network.write(0, "last", "v");
-        network.run(10_000);
+        network.run(30_000); // idle rounds are up to 12.5 s apart, and a fifth of them are lost
         assertThat(IntStream.range(1, 4).mapToObj(network::content)).containsOnly(network.content(0));
     }
 }

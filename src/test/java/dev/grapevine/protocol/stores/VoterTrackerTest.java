@@ -189,14 +189,13 @@ class VoterTrackerTest {
     }
 
     @Test
-    void onlyJoinersOfOlderReleasesCountBeforeTheirEntriesArrive() {
+    void joinersDoNotCountBeforeTheirEntriesArrive() {
         voteBeside(2);
         change(3, MemberStatus.ALIVE);
         change(4, MemberStatus.ALIVE);
-        census.linkedToOlderRelease(member(3));
         lose(3, 4);
 
-        assertThat(census.voters().size()).isEqualTo(4);
+        assertThat(census.voters().size()).isEqualTo(3);
     }
 
     private static Origin member(int number) {

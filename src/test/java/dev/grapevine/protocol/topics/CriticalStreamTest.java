@@ -6,6 +6,7 @@ import static dev.grapevine.protocol.topics.Fixture.NEWS;
 import static dev.grapevine.protocol.topics.Fixture.SELF;
 import static dev.grapevine.protocol.topics.Fixture.control;
 import static dev.grapevine.protocol.topics.Fixture.digest;
+import static dev.grapevine.protocol.topics.Fixture.ownDigest;
 import static dev.grapevine.protocol.topics.Fixture.payloads;
 import static dev.grapevine.protocol.topics.Fixture.run;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -64,8 +65,8 @@ class CriticalStreamTest {
 
         assertThat(told)
                 .containsExactly(
-                        critical(ANN, digest(SELF, URGENT, 1, 1, 3)),
-                        new Effect.Send(ANN, Lane.DATA, digest(SELF, NEWS, 1, 1, 1)));
+                        critical(ANN, ownDigest(URGENT, 1, 1, 3)),
+                        new Effect.Send(ANN, Lane.DATA, ownDigest(NEWS, 1, 1, 1)));
     }
 
     @Test

@@ -14,7 +14,6 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
-import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.protocol.step.Time;
@@ -22,8 +21,10 @@ import dev.grapevine.protocol.step.TopicPace;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 
@@ -40,7 +41,7 @@ public final class Fixture {
     private final DisseminationCore core;
     private final List<Effect> effects = new ArrayList<>();
     private final Map<Origin, Member> present = new HashMap<>();
-    private final PeerCapabilities capabilities = new PeerCapabilities();
+    private final Set<Origin> reachable = new HashSet<>();
     private long nanos = -5_000_000_000L; // the beginning of the clock means nothing, so it may be negative
 
     public Fixture() {
@@ -49,7 +50,7 @@ public final class Fixture {
 
     public Fixture(DisseminationSettings settings) {
         core = new DisseminationCore(
-                SELF, settings, new SplittableRandom(1), present::containsKey, capabilities, () -> 0);
+                SELF, settings, new SplittableRandom(1), present::containsKey, reachable::contains, () -> 0);
     }
 
     /** A member with links to a few of many, who all are present; the links have no length. */
@@ -155,6 +156,7 @@ public final class Fixture {
     }
 
     public List<Effect> linkUp(Origin peer) {
+        reachable.add(peer);
         effects.clear();
         core.linkUp(peer, now(), effects::add);
         return List.copyOf(effects);
@@ -165,6 +167,7 @@ public final class Fixture {
     }
 
     public List<Effect> linkDown(Origin peer) {
+        reachable.remove(peer);
         effects.clear();
         core.linkDown(peer, now(), effects::add);
         return List.copyOf(effects);
@@ -214,19 +217,13 @@ public final class Fixture {
         return List.copyOf(effects);
     }
 
-    /** A link to a peer that speaks the given protocol version. */
-    public List<Effect> linkUp(Origin peer, int version) {
-        capabilities.negotiate(peer, version);
-        return linkUp(peer);
-    }
-
     /** A link to a peer that is no neighbour. */
-    public void temporaryLinkUp(Origin peer, int version) {
-        capabilities.negotiate(peer, version);
+    public void temporaryLinkUp(Origin peer) {
+        reachable.add(peer);
     }
 
     public void temporaryLinkDown(Origin peer) {
-        capabilities.remove(peer);
+        reachable.remove(peer);
     }
 
     public void join() {
@@ -296,6 +293,11 @@ public final class Fixture {
 
     public static StreamDigest digest(Origin origin, String topic, long start, long retained, long last) {
         return new StreamDigest(List.of(new StreamState(origin, topic, start, retained, last)));
+    }
+
+    /** A digest of this member for a peer that it met while joining, which carries its uptime. */
+    public static StreamDigest ownDigest(String topic, long start, long retained, long last) {
+        return new StreamDigest(List.of(new StreamState(SELF, topic, start, retained, last)), 1);
     }
 
     /** Payloads that say their own sequence. */

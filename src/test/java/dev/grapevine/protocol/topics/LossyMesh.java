@@ -9,7 +9,6 @@ import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
-import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.step.TopicPace;
 import dev.grapevine.protocol.topics.stream.Limits;
@@ -374,7 +373,7 @@ public final class LossyMesh {
                     settings,
                     new SplittableRandom(random.nextLong()),
                     peer -> !gone.contains(peer),
-                    new PeerCapabilities(),
+                    peer -> false,
                     () -> 0);
         }
 

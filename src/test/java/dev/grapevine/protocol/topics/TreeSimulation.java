@@ -10,7 +10,6 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.overlay.SimulatedOverlay;
 import dev.grapevine.protocol.overlay.ViewSettings;
 import dev.grapevine.protocol.step.Effect;
-import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.Time;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -247,7 +246,7 @@ public final class TreeSimulation {
                     DisseminationSettings.DEFAULT,
                     new SplittableRandom(random.nextLong()),
                     peer -> nodes.get(numberOf(peer)).isAlive,
-                    new PeerCapabilities(),
+                    peer -> false,
                     () -> 0);
             core.partial(true, time(), effects::add);
             tickAfter(random.nextLong(TICK));

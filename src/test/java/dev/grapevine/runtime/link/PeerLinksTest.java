@@ -119,7 +119,7 @@ class PeerLinksTest {
     void theLifeOfALinkIsUpWhatItBringsAndDown() {
         TestLink link = new TestLink(true);
         StepVerifier.create(links.session(link, PEER.address()))
-                .expectNext(new Input.LinkUp(PEER, PEER.address(), 1))
+                .expectNext(new Input.LinkUp(PEER, PEER.address()))
                 .then(() -> link.frames.next(List.of()))
                 .expectNext(new Input.Received(PEER.origin(), List.of()))
                 .then(link.frames::complete)
@@ -134,7 +134,7 @@ class PeerLinksTest {
     void aLinkThatBreaksItsContractEndsWithoutTakingTheNodeWithIt() {
         TestLink link = new TestLink(true);
         StepVerifier.create(links.session(link, null))
-                .expectNext(new Input.LinkUp(PEER, null, 1))
+                .expectNext(new Input.LinkUp(PEER, null))
                 .then(() -> link.frames.error(new IllegalStateException("no transport should")))
                 .expectNext(new Input.LinkDown(PEER.origin(), LinkLoss.LOCAL))
                 .expectComplete()
@@ -147,7 +147,7 @@ class PeerLinksTest {
         TestLink first = new TestLink(false);
         TestLink second = new TestLink(false);
         StepVerifier.create(Flux.merge(links.session(first, null), links.session(second, null)))
-                .expectNext(new Input.LinkUp(PEER, null, 1), new Input.LinkUp(PEER, null, 1))
+                .expectNext(new Input.LinkUp(PEER, null), new Input.LinkUp(PEER, null))
                 .then(first.frames::complete)
                 .then(() -> first.closed.tryEmitValue(LinkLoss.LOST))
                 .then(() -> assertThat(links.size()).isEqualTo(1))
@@ -203,7 +203,7 @@ class PeerLinksTest {
         links.send(PEER.origin(), Lane.DATA, next);
         links.flush();
         assertThat(sent).containsExactly(waiting, next);
-        assertThat(inputs).containsExactly(new Input.LinkUp(PEER, null, 1));
+        assertThat(inputs).containsExactly(new Input.LinkUp(PEER, null));
     }
 
     @Test
@@ -274,7 +274,7 @@ class PeerLinksTest {
         broken.frames.complete();
         broken.closed.tryEmitValue(LinkLoss.LOST);
         time.advanceTimeBy(Duration.ofMinutes(1));
-        assertThat(inputs).containsExactly(new Input.LinkUp(PEER, null, 1));
+        assertThat(inputs).containsExactly(new Input.LinkUp(PEER, null));
         assertThat(other.onClose().toFuture()).isNotDone();
         assertThat(counts).containsOnly(1);
         links.send(PEER.origin(), Lane.DATA, payload(1000));
@@ -318,7 +318,7 @@ class PeerLinksTest {
         TestLink kept = new TestLink(true);
         links.session(new TestLink(false), null).subscribe();
         StepVerifier.create(links.renewal(kept))
-                .expectNext(new Input.LinkUp(PEER, null, 1))
+                .expectNext(new Input.LinkUp(PEER, null))
                 .thenCancel()
                 .verify(PATIENCE);
         assertThat(kept.onClose().toFuture()).isNotDone();

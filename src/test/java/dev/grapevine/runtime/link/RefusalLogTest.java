@@ -26,7 +26,10 @@ class RefusalLogTest {
         refused(2, DialFailure.WRONG_VERSION);
         refused(3, DialFailure.CONNECTION_REFUSED);
         refused(4, DialFailure.NOT_READY);
-        assertThat(warnings).containsExactly("FOREIGN_CLUSTER at 1", "WRONG_VERSION at 2");
+        assertThat(warnings)
+                .containsExactly(
+                        "FOREIGN_CLUSTER at 1",
+                        "WRONG_VERSION at 2. Only adjacent releases form a cluster: upgrade older members through 0.5.0, one release at a time");
     }
 
     @Test

@@ -7,16 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
-import dev.grapevine.codec.Codecs;
-import dev.grapevine.request.CallOptions;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.topic.Topic;
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -155,40 +148,5 @@ class UndecodableMessageTest {
 
         cluster.advance(LONG);
         assertThat(bob.seen()).containsExactly(RESET, "bob:last");
-    }
-
-    @Test
-    void anInstanceOfTheLastReleaseGetsTheKeyFromTheOnlyFunctionThatAgreesWithItsSample() throws IOException {
-        newVersion(1, order -> "audit");
-        newVersion(1, StreamCluster::keyOf);
-        newVersion(1, order -> order.startsWith("eve") ? "eve" : "user");
-
-        assertThat(askForKey("ann:new", "bob:1", "bob")).containsExactly("\1\0\3ann");
-        assertThat(askForKey(":new", "bob:1", "bob")).containsExactly("\0\0\0");
-        assertThat(askForKey("ann:new", "bob:1", "user/bob")).isEmpty();
-        assertThat(askForKey("ann:new", "eve:1", "eve")).isEmpty();
-    }
-
-    /** Sends the request of 0.4.0 to instance 1. */
-    private List<String> askForKey(String order, String sample, String keyOfSample) throws IOException {
-        ByteArrayOutputStream request = new ByteArrayOutputStream();
-        DataOutputStream out = new DataOutputStream(request);
-        out.writeUTF("orders");
-        for (String message : List.of(order, sample)) {
-            out.writeInt(Short.BYTES + message.length());
-            out.writeShort(0); // no headers
-            out.writeBytes(message);
-        }
-        out.writeUTF(keyOfSample);
-        out.writeInt(-1);
-        return cluster.await(
-                cluster.node(0)
-                        .service("grapevine.streams.keys", Codecs.byteArray(), Codecs.byteArray())
-                        .with(CallOptions.defaults().withMember(cluster.node(1).self()))
-                        .request(request.toByteArray())
-                        .map(reply -> new String(reply, StandardCharsets.US_ASCII))
-                        .flux()
-                        .collectList(),
-                LONG);
     }
 }

@@ -44,7 +44,7 @@ public final class ZoneRelays {
         return zones.isEmpty();
     }
 
-    /** Adds a linked member of another zone that supports relaying. */
+    /** Adds a linked member of another zone. */
     public void add(Origin peer, String name) {
         remove(peer);
         Zone zone = zones.computeIfAbsent(name, named -> new Zone());

@@ -19,7 +19,6 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
-import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.topics.Fixture;
@@ -455,7 +454,7 @@ class CausalOrderTest {
                 null,
                 null,
                 origin -> true,
-                new PeerCapabilities());
+                origin -> false);
     }
 
     @Test

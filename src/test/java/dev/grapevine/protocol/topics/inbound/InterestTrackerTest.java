@@ -22,7 +22,6 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamClock;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamHistory;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import dev.grapevine.protocol.frame.StreamName;
-import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.topics.Fixture;
 import dev.grapevine.protocol.topics.stream.Limits;
@@ -45,7 +44,7 @@ class InterestTrackerTest {
 
     @BeforeEach
     void link() {
-        node.linkUp(ANN, Capability.LATEST_VERSION);
+        node.linkUp(ANN);
         node.demandKnown();
     }
 
@@ -82,18 +81,14 @@ class InterestTrackerTest {
     }
 
     @Test
-    void causalStreamsAndThoseOfOlderPublishersAreNeverMuted() {
+    void causalStreamsAreNeverMuted() {
         assertThat(busy(StreamName.causal(NEWS))).isEmpty();
-
-        node.linkUp(ANN, 4);
-
-        assertThat(busy(NEWS)).isEmpty();
     }
 
     @Test
     void nothingIsMutedBeforeTheSubscribersAreKnown() {
         Fixture starting = new Fixture();
-        starting.linkUp(ANN, Capability.LATEST_VERSION);
+        starting.linkUp(ANN);
         starting.receive(1, 1);
 
         assertThat(sent(starting.receive(2, 500))).isEmpty();

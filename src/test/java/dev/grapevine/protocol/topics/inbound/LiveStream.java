@@ -10,7 +10,6 @@ import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.Effect;
-import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.topics.DisseminationCore;
@@ -60,12 +59,7 @@ final class LiveStream {
 
     private static DisseminationCore core(Origin self) {
         return new DisseminationCore(
-                self,
-                DisseminationSettings.DEFAULT,
-                new SplittableRandom(1),
-                peer -> false,
-                new PeerCapabilities(),
-                () -> 0);
+                self, DisseminationSettings.DEFAULT, new SplittableRandom(1), peer -> false, peer -> false, () -> 0);
     }
 
     void linkUp() {

@@ -23,7 +23,6 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.Resumed;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamClock;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
-import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.topics.Fixture;
 import java.time.Duration;
@@ -123,16 +122,6 @@ class PublisherRepairTest {
     }
 
     @Test
-    void aPublisherOfAnOlderReleaseIsNotAsked() {
-        miss();
-        ticks(200);
-
-        node.temporaryLinkUp(ANN, 4);
-
-        assertThat(ticks(50)).isEqualTo(GAP);
-    }
-
-    @Test
     void anUnreachablePublisherIsGivenUpAfterAMinuteAndThenLeftAloneForAnother() {
         miss();
         assertThat(ticks(60_000)).hasSize(60).containsOnly(DIAL);
@@ -190,7 +179,7 @@ class PublisherRepairTest {
     void aMemberThatWasCutOffAtTheSwitchResumesBeforeItFetches() {
         node = new Fixture();
         List.of(ANN, BEN, CLE).forEach(node::present);
-        List.of(ANN, BEN, CLE).forEach(peer -> node.linkUp(peer, Capability.LATEST_VERSION));
+        List.of(ANN, BEN, CLE).forEach(peer -> node.linkUp(peer));
         node.demandKnown();
         node.receive(ANN, new Publications(ANN, NEWS, 1, payloadsOfLength(1, 5_000)));
         node.receive(ANN, new Publications(ANN, NEWS, 2, payloadsOfLength(1, 5_000)));
@@ -219,7 +208,7 @@ class PublisherRepairTest {
     }
 
     private void link() {
-        node.temporaryLinkUp(ANN, Capability.LATEST_VERSION);
+        node.temporaryLinkUp(ANN);
     }
 
     private void askPublisher() {

@@ -25,7 +25,6 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamClock;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.Relayed;
 import dev.grapevine.protocol.frame.StreamName;
-import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.topics.Fixture;
 import dev.grapevine.protocol.topics.stream.Limits;
@@ -122,8 +121,8 @@ class InterestRouterTest {
 
     @Test
     void aZoneIsRelayedOnlyToAndThroughTheMembersThatWantTheStream() {
-        node.linkUp(CLE, Capability.LATEST_VERSION);
-        node.linkUp(DAN, Capability.LATEST_VERSION);
+        node.linkUp(CLE);
+        node.linkUp(DAN);
         List.of(ANN, CLE, DAN).forEach(peer -> node.otherZone(peer, "b"));
         node.receive(BEN, new Interest(NEWS, Kind.MUTE, 1, 0));
 
@@ -302,8 +301,8 @@ class InterestRouterTest {
 
     private static Fixture muted(Fixture node) {
         node.join();
-        node.linkUp(ANN, Capability.LATEST_VERSION);
-        node.linkUp(BEN, Capability.LATEST_VERSION);
+        node.linkUp(ANN);
+        node.linkUp(BEN);
         node.after(Duration.ofSeconds(10)); // a joining member parks its publishers for other reasons
         node.settle();
         node.publish(1, 1);

@@ -9,6 +9,7 @@ import static dev.grapevine.protocol.topics.Fixture.data;
 import static dev.grapevine.protocol.topics.Fixture.deliver;
 import static dev.grapevine.protocol.topics.Fixture.digest;
 import static dev.grapevine.protocol.topics.Fixture.noted;
+import static dev.grapevine.protocol.topics.Fixture.ownDigest;
 import static dev.grapevine.protocol.topics.Fixture.payloads;
 import static dev.grapevine.protocol.topics.Fixture.payloadsOfLength;
 import static dev.grapevine.protocol.topics.Fixture.run;
@@ -126,7 +127,7 @@ class PublishingTest {
     void aPeerThatIsMetLaterIsToldThatItsStreamBeginsWithWhatComesNext() {
         node.publish(1, 5);
 
-        assertThat(node.linkUp(ANN)).containsExactly(data(ANN, digest(SELF, NEWS, 6, 1, 5)));
+        assertThat(node.linkUp(ANN)).containsExactly(data(ANN, ownDigest(NEWS, 6, 1, 5)));
     }
 
     @Test
@@ -137,7 +138,7 @@ class PublishingTest {
         node.after(Duration.ofSeconds(6));
         node.partial(false);
 
-        assertThat(node.linkUp(ANN)).containsExactly(data(ANN, digest(SELF, NEWS, 1, 1, 5)));
+        assertThat(node.linkUp(ANN)).containsExactly(data(ANN, ownDigest(NEWS, 1, 1, 5)));
     }
 
     @Test
@@ -146,7 +147,7 @@ class PublishingTest {
         node.linkDown(ANN);
         node.publish(1, 5);
 
-        assertThat(node.linkUp(ANN)).containsExactly(data(ANN, digest(SELF, NEWS, 1, 1, 5)));
+        assertThat(node.linkUp(ANN)).containsExactly(data(ANN, ownDigest(NEWS, 1, 1, 5)));
     }
 
     @Test
@@ -157,7 +158,7 @@ class PublishingTest {
         node.linkDown(ANN);
         node.publish(8, 9);
 
-        assertThat(node.linkUp(ANN)).containsExactly(data(ANN, digest(SELF, NEWS, 6, 1, 9)));
+        assertThat(node.linkUp(ANN)).containsExactly(data(ANN, ownDigest(NEWS, 6, 1, 9)));
     }
 
     @Test
@@ -172,8 +173,9 @@ class PublishingTest {
         assertThat(node.linkUp(ANN))
                 .containsExactly(data(
                         ANN,
-                        new StreamDigest(List.of(
-                                new StreamState(SELF, NEWS, 3, 1, 5), new StreamState(SELF, "other", 1, 1, 1)))));
+                        new StreamDigest(
+                                List.of(new StreamState(SELF, NEWS, 3, 1, 5), new StreamState(SELF, "other", 1, 1, 1)),
+                                1)));
     }
 
     @Test
@@ -188,7 +190,7 @@ class PublishingTest {
             node.memberGone(Fixture.origin(100 + other));
         }
 
-        assertThat(node.linkUp(ANN)).containsExactly(data(ANN, digest(SELF, NEWS, 6, 1, 5)));
+        assertThat(node.linkUp(ANN)).containsExactly(data(ANN, ownDigest(NEWS, 6, 1, 5)));
     }
 
     @Test
@@ -203,7 +205,7 @@ class PublishingTest {
         }
         node.publish(1, 5);
 
-        assertThat(node.linkUp(ANN)).containsExactly(data(ANN, digest(SELF, NEWS, 1, 1, 5)));
+        assertThat(node.linkUp(ANN)).containsExactly(data(ANN, ownDigest(NEWS, 1, 1, 5)));
     }
 
     @Test
@@ -232,7 +234,7 @@ class PublishingTest {
         node.receive(ANN, new Pull(SELF, NEWS, 2, 2));
 
         for (int times = 0; times < Limits.DIGEST_REPEATS_AFTER_LOSS; times++) {
-            assertThat(node.after(DIGEST)).contains(data(BEN, digest(SELF, NEWS, 1, 1, 2)));
+            assertThat(node.after(DIGEST)).contains(data(BEN, ownDigest(NEWS, 1, 1, 2)));
         }
         assertThat(node.after(DIGEST)).isEmpty();
     }
@@ -242,7 +244,7 @@ class PublishingTest {
         node.linkUp(ANN);
         node.publish(1, 2);
 
-        Effect digest = data(ANN, digest(SELF, NEWS, 1, 1, 2));
+        Effect digest = data(ANN, ownDigest(NEWS, 1, 1, 2));
         assertThat(node.after(TICK)).isEmpty();
         for (int times = 0; times < Limits.DIGEST_REPEATS; times++) {
             assertThat(node.after(DIGEST)).containsExactly(digest);
@@ -279,8 +281,7 @@ class PublishingTest {
         node.publish(1, 5);
         node.linkUp(ANN);
 
-        assertThat(node.receive(ANN, new StreamQuery(SELF, NEWS)))
-                .containsExactly(data(ANN, digest(SELF, NEWS, 6, 1, 5)));
+        assertThat(node.receive(ANN, new StreamQuery(SELF, NEWS))).containsExactly(data(ANN, ownDigest(NEWS, 6, 1, 5)));
     }
 
     @Test
@@ -333,9 +334,11 @@ class PublishingTest {
         assertThat(small.after(DIGEST))
                 .containsExactly(data(
                         ANN,
-                        new StreamDigest(List.of(
-                                new DisseminationFrame.StreamState(SELF, "a", 1, 2, 3),
-                                new DisseminationFrame.StreamState(SELF, "b", 1, 1, 1)))));
+                        new StreamDigest(
+                                List.of(
+                                        new DisseminationFrame.StreamState(SELF, "a", 1, 2, 3),
+                                        new DisseminationFrame.StreamState(SELF, "b", 1, 1, 1)),
+                                1)));
         small.publish("b", payloads(2, 3));
         assertThat(small.receive(ANN, new Pull(SELF, "a", 1, 3)))
                 .containsExactly(

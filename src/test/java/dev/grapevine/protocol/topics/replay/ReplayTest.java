@@ -21,20 +21,17 @@ import static dev.grapevine.protocol.topics.replay.ReplayEffects.started;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
 import dev.grapevine.protocol.frame.DisseminationFrame.Chunk;
 import dev.grapevine.protocol.frame.DisseminationFrame.History;
 import dev.grapevine.protocol.frame.DisseminationFrame.HistoryQuery;
-import dev.grapevine.protocol.frame.DisseminationFrame.Interest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
-import dev.grapevine.protocol.frame.DisseminationFrame.Resumed;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamHistory;
-import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.frame.StreamName;
-import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.topics.Fixture;
@@ -47,6 +44,14 @@ import org.junit.jupiter.api.Test;
 /** A member that met Ann when she had published 10 messages. */
 class ReplayTest {
 
+    private static Effect historyQuery(Origin to, long number) {
+        return control(to, new HistoryQuery(number, NEWS, 0, 0));
+    }
+
+    private static History history(long number, long retained, long last) {
+        return new History(number, 0, List.of(new StreamHistory(NEWS, retained, last, List.of())), 0);
+    }
+
     private final Fixture node = new Fixture();
 
     private void met() {
@@ -58,7 +63,7 @@ class ReplayTest {
     private void begun() {
         met();
         node.replay(SUB);
-        node.receive(ANN, digest(ANN, NEWS, 11, 3, 10));
+        node.receive(ANN, history(1, 3, 10));
         node.room(SUB, 100);
     }
 
@@ -66,8 +71,8 @@ class ReplayTest {
     void thePublisherIsAskedWhatItRetainsAndThenForAsMuchAsTheSubscriptionTakes() {
         met();
 
-        assertThat(node.replay(SUB)).containsExactly(query(ANN));
-        assertThat(node.receive(ANN, digest(ANN, NEWS, 11, 3, 10))).containsExactly(started(ANN, 3, 11), WAITS);
+        assertThat(node.replay(SUB)).containsExactly(historyQuery(ANN, 1));
+        assertThat(node.receive(ANN, history(1, 3, 10))).containsExactly(started(ANN, 3, 11), WAITS);
         assertThat(node.room(SUB, 5)).containsExactly(pull(ANN, 3, 7));
         assertThat(node.receive(3, 7)).containsExactly(replayed(ANN, 3, 7), WAITS);
         assertThat(node.room(SUB, 5)).containsExactly(pull(ANN, 8, 10));
@@ -123,9 +128,9 @@ class ReplayTest {
 
     @Test
     void anAnswerThatTookItsTimeIsNone() {
-        met();
-        node.receive(11, 12);
         node.replay(SUB);
+        node.linkUp(ANN);
+        node.receive(ANN, digest(ANN, NEWS, 13, 3, 12));
 
         assertThat(node.receive(ANN, digest(ANN, NEWS, 11, 11, 10))).isEmpty();
         assertThat(node.receive(ANN, digest(ANN, NEWS, 11, 12, 12))).containsExactly(started(ANN, 12, 13), WAITS);
@@ -137,8 +142,8 @@ class ReplayTest {
         met();
         node.replay(SUB);
 
-        assertThat(node.after(Duration.ofMillis(500))).containsExactly(query(ANN));
-        assertThat(node.after(Duration.ofMillis(1000))).containsExactly(query(ANN));
+        assertThat(node.after(Duration.ofMillis(500))).containsExactly(historyQuery(ANN, 1));
+        assertThat(node.after(Duration.ofMillis(1000))).containsExactly(historyQuery(ANN, 1));
     }
 
     @Test
@@ -192,7 +197,8 @@ class ReplayTest {
         node.linkUp(BEN);
 
         assertThat(node.receive(ANN, digest(ANN, NEWS, 11, 3, 10)))
-                .containsExactly(noted(ProtocolEvent.STREAM_OPENED, 1), query(ANN));
+                .containsExactly(
+                        noted(ProtocolEvent.STREAM_OPENED, 1), historyQuery(ANN, 1), historyQuery(BEN, 2), query(ANN));
         assertThat(node.receive(BEN, run(BEN, NEWS, 1, 2)))
                 .contains(deliver(BEN, 1, 2), replayed(BEN, 1, 2))
                 .doesNotContain(query(BEN));
@@ -206,7 +212,13 @@ class ReplayTest {
         node.receive(ANN, digest(ANN, NEWS, 11, 3, 10));
         node.receive(ANN, digest(ANN, critical, 3, 1, 2));
 
-        assertThat(node.replay(SUB)).containsExactly(control(ANN, new StreamQuery(ANN, critical)));
+        node.replay(SUB);
+        List<StreamHistory> streams =
+                List.of(new StreamHistory(NEWS, 3, 10, List.of()), new StreamHistory(critical, 1, 2, List.of()));
+        node.receive(ANN, new History(1, 0, streams, 0));
+
+        assertThat(node.room(SUB, 100))
+                .containsExactly(control(ANN, new Pull(ANN, critical, 1, 2)), noted(ProtocolEvent.REPAIR_REQUESTED, 2));
     }
 
     @Test
@@ -214,11 +226,12 @@ class ReplayTest {
         met();
         node.linkUp(BEN);
         node.receive(BEN, digest(BEN, NEWS, 3, 1, 2));
-        assertThat(node.replay(SUB)).containsExactly(query(ANN));
+        assertThat(node.replay(SUB)).containsExactly(historyQuery(ANN, 1), historyQuery(BEN, 2));
+        node.receive(BEN, history(2, 1, 2));
 
-        assertThat(node.after(Duration.ofMillis(500))).containsExactly(query(ANN));
+        assertThat(node.after(Duration.ofMillis(500))).containsExactly(historyQuery(ANN, 1));
         assertThat(node.after(Duration.ofSeconds(4)))
-                .containsExactly(query(ANN), replayGap(ANN, 1, 0), control(BEN, new StreamQuery(BEN, NEWS)));
+                .containsExactly(historyQuery(ANN, 1), replayGap(ANN, 1, 0), started(BEN, 1, 3), WAITS);
     }
 
     @Test
@@ -266,35 +279,18 @@ class ReplayTest {
         node.memberGone(ANN);
         node.unheard(ANN);
         assertThat(node.after(Duration.ofMillis(50)))
-                .containsExactly(started(ANN, 11, 11), replayGap(ANN, 1, 0), CAUGHT_UP);
+                .containsExactly(replayGap(ANN, 1, 0), CAUGHT_UP, started(ANN, 11, 11), replayGap(ANN, 1, 0));
 
         node.linkUp(ANN);
 
-        assertThat(node.receive(ANN, digest(ANN, NEWS, 11, 3, 10))).containsExactly(query(ANN));
+        assertThat(node.receive(ANN, digest(ANN, NEWS, 11, 3, 10))).containsExactly(historyQuery(ANN, 2), query(ANN));
         node.receive(ANN, digest(ANN, NEWS, 11, 3, 10));
         assertThat(node.room(SUB, 100)).containsExactly(pull(ANN, 3, 10));
     }
 
     @Test
-    void aPeerOfTheLastReleaseIsProbedForStreamsThatAreNotInTheTable() {
-        String critical = StreamName.critical(NEWS);
-        node.linkUp(ANN, 5);
-
-        assertThat(node.replay(SUB)).containsExactly(probe(NEWS));
-        assertThat(node.receive(ANN, new Resumed(NEWS, 0, 0, 10))).containsExactly(probe(critical));
-        assertThat(node.receive(ANN, new Resumed(critical, 0, 1, 0))).containsExactly(started(ANN, 11, 11), CAUGHT_UP);
-    }
-
-    private static Effect[] probe(String stream) {
-        return new Effect[] {
-            control(ANN, new Interest(stream, Interest.Kind.RESUME, 0, 0)),
-            control(ANN, new Interest(stream, Interest.Kind.CAUGHT_UP, 0, 0))
-        };
-    }
-
-    @Test
     void queriesForHistoryBeyondTheBudgetOfAPeerFollowOnTheNextTick() {
-        node.linkUp(ANN, Capability.LATEST_VERSION);
+        node.linkUp(ANN);
         int asked = 0;
         for (int subscription = 1; subscription <= 200; subscription++) {
             asked += node.replay(subscription).size();
@@ -306,7 +302,7 @@ class ReplayTest {
 
     @Test
     void anInvalidHistoryIsRejectedAndOneFromAnotherPeerIsIgnored() {
-        node.linkUp(ANN, Capability.LATEST_VERSION);
+        node.linkUp(ANN);
         assertThat(node.replay(SUB)).containsExactly(control(ANN, new HistoryQuery(1, NEWS, 0, 0)));
         History invalid = new History(1, 0, List.of(new StreamHistory(NEWS, 12, 10, List.of())), 0);
         History none = new History(1, 0, List.of(), 0);
@@ -342,7 +338,7 @@ class ReplayTest {
         met();
         for (long subscription = 1; subscription <= Limits.REPLAY_REQUESTS + 1; subscription++) {
             node.replay(subscription);
-            node.receive(ANN, digest(ANN, NEWS, 11, 3, 10));
+            node.receive(ANN, history(subscription, 3, 10));
             List<Effect> asked = node.room(subscription, 100);
             assertThat(asked).hasSize(subscription <= Limits.REPLAY_REQUESTS ? 2 : 0);
         }
@@ -352,13 +348,14 @@ class ReplayTest {
 
     @Test
     void theQuestionsOfManySubscriptionsAreCountedWithTheRequestsOfRepair() {
-        met();
-        int asked = 0;
         for (int subscription = 1; subscription <= 100; subscription++) {
-            asked += node.replay(subscription).size();
+            node.replay(subscription);
         }
 
-        assertThat(asked).isEqualTo(Limits.REQUESTS_PER_TICK);
+        node.linkUp(ANN);
+        assertThat(node.receive(ANN, digest(ANN, NEWS, 11, 3, 10)))
+                .filteredOn(query(ANN)::equals)
+                .hasSize(Limits.REQUESTS_PER_TICK);
         assertThat(node.after(Duration.ofMillis(50)))
                 .hasSize(100 - Limits.REQUESTS_PER_TICK)
                 .allMatch(query(ANN)::equals);
@@ -370,7 +367,7 @@ class ReplayTest {
         met();
         for (long subscription : List.of(SUB, SUB + 1)) {
             node.replay(subscription);
-            node.receive(ANN, digest(ANN, NEWS, 11, 3, 10));
+            node.receive(ANN, history(subscription - SUB + 1, 3, 10));
             node.room(subscription, 100);
         }
 

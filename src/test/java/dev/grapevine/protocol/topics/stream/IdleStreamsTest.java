@@ -56,7 +56,7 @@ class IdleStreamsTest {
                 .containsExactly(data(ANN, run(SELF, "t0", 4, 4)), new Effect.Deliver("t0", SELF, 4, payloads(4, 4)));
         // Whoever has forgotten it, or never knew it, begins with what came after it had rested.
         assertThat(node.receive(ANN, new StreamQuery(SELF, "t0")))
-                .containsExactly(data(ANN, new StreamDigest(List.of(new StreamState(SELF, "t0", 4, 1, 4)))));
+                .containsExactly(data(ANN, new StreamDigest(List.of(new StreamState(SELF, "t0", 4, 1, 4)), 1)));
     }
 
     @Test
@@ -105,6 +105,9 @@ class IdleStreamsTest {
 
     /** A reader is owed an active stream from its start, and nothing of an idle one. */
     private boolean isActive(String topic) {
-        return node.receive(ANN, new StreamQuery(SELF, topic)).contains(data(ANN, digest(SELF, topic, 1, 1, 3)));
+        return node.receive(ANN, new StreamQuery(SELF, topic)).stream()
+                .anyMatch(effect -> effect instanceof Effect.Send send
+                        && send.frame() instanceof StreamDigest digest
+                        && digest.streams().equals(List.of(new StreamState(SELF, topic, 1, 1, 3))));
     }
 }

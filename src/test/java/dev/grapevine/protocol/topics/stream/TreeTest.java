@@ -405,7 +405,8 @@ class TreeTest {
         StreamState own = new StreamState(SELF, NEWS, 3, 1, 3);
         StreamState anns = new StreamState(ANN, NEWS, 4, 1, 5, 1, new PathMetrics(3, 0));
         assertThat(node.linkUp(eve))
-                .containsExactly(data(eve, new StreamDigest(List.of(own))), data(eve, new StreamDigest(List.of(anns))));
+                .containsExactly(
+                        data(eve, new StreamDigest(List.of(own), 1)), data(eve, new StreamDigest(List.of(anns))));
     }
 
     @Test
