@@ -27,16 +27,21 @@ final class StepEffects {
     private final ArrayDeque<Effect> neighbours = new ArrayDeque<>();
 
     /** Receives the membership events that are released to subscribers. */
-    private final Effects shown = this::show;
+    final Effects shown = this::show;
 
     private List<Effect> effects = new ArrayList<>();
-    private Time now = new Time(0, 0);
+    private Time now;
 
-    StepEffects(JoinBatch joins, PeerMonitor conduct, HealthCore health, UnaryOperator<Effect> route) {
+    StepEffects(JoinBatch joins, PeerMonitor conduct, HealthCore health, UnaryOperator<Effect> route, Time start) {
+        this.now = start;
         this.route = route;
         this.joins = joins;
         this.conduct = conduct;
         this.health = health;
+    }
+
+    Time now() {
+        return now;
     }
 
     void begin(Time time) {
@@ -47,11 +52,6 @@ final class StepEffects {
     /** Returns the effects so far. The caller owns the list once the step has ended. */
     List<Effect> effects() {
         return effects;
-    }
-
-    /** Routes and records an effect that is not scored. */
-    void emit(Effect effect) {
-        effects.add(route.apply(effect));
     }
 
     /** Returns the next neighbour change, or null if there is none. */
@@ -84,7 +84,7 @@ final class StepEffects {
     }
 
     /** Records a membership event at the time that it is released to subscribers. */
-    void show(Effect effect) {
+    private void show(Effect effect) {
         effects.add(effect);
         if (effect instanceof Effect.JoinChanged joined) {
             health.joinChanged(joined);

@@ -4,6 +4,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.Operation;
+import dev.grapevine.protocol.peer.PeerView;
 import dev.grapevine.protocol.rumor.RumorSettings;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Pace;
@@ -13,9 +14,7 @@ import dev.grapevine.protocol.writes.PartnerSelector;
 import dev.grapevine.protocol.writes.RumorCore;
 import dev.grapevine.protocol.writes.RumorListener;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -30,36 +29,22 @@ final class StoreRumors {
 
     private final AntiEntropyCore stores;
     private final RumorCore rumors;
-    private final Links links;
 
     /**
      * Creates an instance without active rumors.
      *
      * @param settings the rumor mongering settings
      * @param stores applies the received operations
-     * @param members supplies the number of present members
      * @param random the source of randomness
      * @param now the current time
      */
-    StoreRumors(RumorSettings settings, AntiEntropyCore stores, IntSupplier members, RandomGenerator random, Time now) {
+    StoreRumors(RumorSettings settings, AntiEntropyCore stores, PeerView peers, RandomGenerator random, Time now) {
         this.stores = stores;
-        this.links = new Links(members, random);
-        this.rumors = new RumorCore(settings, links, this::heard, random, now);
+        this.rumors = new RumorCore(settings, new LinkedPartners(peers, random), this::heard, random, now);
     }
 
     void pace(Pace pace) {
         rumors.pace(pace);
-    }
-
-    void linkUp(Origin peer) {
-        int index = Collections.binarySearch(links.peers, peer);
-        if (index < 0) {
-            links.peers.add(-index - 1, peer);
-        }
-    }
-
-    void linkDown(Origin peer) {
-        links.peers.remove(peer);
     }
 
     /** Starts a rumor for a local write. */
@@ -108,24 +93,16 @@ final class StoreRumors {
         return (!partial || stores.isEmpty()) && rumors.spread() == 0;
     }
 
-    /** The linked peers, sorted by origin so that a sample depends only on the set of peers and the random source. */
-    private static final class Links implements PartnerSelector {
-        private final List<Origin> peers = new ArrayList<>();
-        private final IntSupplier members;
-        private final RandomGenerator random;
-
-        Links(IntSupplier members, RandomGenerator random) {
-            this.members = members;
-            this.random = random;
-        }
+    private record LinkedPartners(PeerView view, RandomGenerator random) implements PartnerSelector {
 
         @Override
         public int members() {
-            return members.getAsInt();
+            return view.present().size();
         }
 
         @Override
         public List<Origin> draw(int count) {
+            List<Origin> peers = view.linked();
             List<Origin> drawn = new ArrayList<>(Math.min(count, peers.size()));
             // Selection sampling: take each with probability needed / remaining, so all subsets are equally likely.
             for (int i = 0; i < peers.size() && drawn.size() < count; i++) {

@@ -251,14 +251,14 @@ public final class CoreSimulation {
         @Override
         public SortedMap<String, String> entries(int node, String store) {
             SortedMap<String, String> entries = new TreeMap<>();
-            nodes.get(node).core().forEachEntry(store, (key, value) -> entries.put(key.utf8(), value.utf8()));
+            nodes.get(node).core().stores().forEachEntry(store, (key, value) -> entries.put(key.utf8(), value.utf8()));
             return entries;
         }
 
         @Override
         public @Nullable String membershipDifference() {
             return MembershipMonitor.difference(
-                    nodes, node -> new TreeSet<>(node.core().present().keySet()));
+                    nodes, node -> new TreeSet<>(node.core().peers().present().keySet()));
         }
     }
 }

@@ -7,6 +7,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsid
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -114,6 +115,8 @@ final class ArchitectureRules {
                         ingressRunsOneWay(),
                         pureCores(),
                         coresDoNotMeet(),
+                        oneClassWritesThePeerTable(),
+                        coresHaveNoCallbackSetters(),
                         onlyTestsUseTheSimulation(),
                         vertxUsesOnlyThePublicApi(),
                         pipelinesStartAtTheEdges())
@@ -249,6 +252,32 @@ final class ArchitectureRules {
                     resideInAPackage(within("protocol." + core.getValue())));
         }
         return apart.allowEmptyShould(true).as("protocol cores do not see each other: only NodeCore composes them");
+    }
+
+    private ArchRule oneClassWritesThePeerTable() {
+        return noClasses()
+                .that()
+                .haveNameNotMatching(root + "\\.protocol\\.(PeerCoordinator|peer\\.PeerTable.*)")
+                .should()
+                .dependOnClassesThat()
+                .haveSimpleName("PeerTable")
+                .as("only PeerCoordinator writes the peer table: all others get a PeerView");
+    }
+
+    private ArchRule coresHaveNoCallbackSetters() {
+        DescribedPredicate<List<JavaClass>> callback = DescribedPredicate.describe("a callback", types -> types.stream()
+                .anyMatch(type -> type.isInterface()
+                        && !type.getPackageName().equals("java.util")
+                        && !type.getSimpleName().equals("Effects")));
+        return noMethods()
+                .that()
+                .areDeclaredInClassesThat()
+                .resideInAPackage(within("protocol"))
+                .and()
+                .haveNameMatching("set[A-Z].*")
+                .should()
+                .haveRawParameterTypes(callback)
+                .as("cores have no callback setters");
     }
 
     private ArchRule onlyTestsUseTheSimulation() {

@@ -30,6 +30,11 @@ final class Counterexamples {
         sourceByClass.put("fixture.simulation.Cluster", "package fixture.simulation; public class Cluster {}");
         upward();
         strangers();
+        breaks(
+                "only PeerCoordinator writes the peer table: all others get a PeerView",
+                "protocol.calls",
+                "dev.grapevine.protocol.peer.PeerTable table");
+        breaks("cores have no callback setters", "protocol.calls", "void setCheck(Runnable check) {}");
         breaks("every package has a place in the order", "attic", "Object anything");
         breaks("packages are free of cycles", "codec", "fixture.topic.CyclePartner partner");
         sourceByClass.put(

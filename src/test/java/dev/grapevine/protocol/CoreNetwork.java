@@ -103,7 +103,7 @@ final class CoreNetwork {
         }
 
         TreeSet<Origin> present() {
-            return new TreeSet<>(core.present().keySet());
+            return new TreeSet<>(core.peers().present().keySet());
         }
 
         void kill() {
@@ -242,13 +242,13 @@ final class CoreNetwork {
 
     /** Whether all of these see exactly these; numbers first, or it would cost more than all that is simulated. */
     static boolean agree(List<Node> members) {
-        return members.stream().allMatch(node -> node.core.present().size() == members.size())
+        return members.stream().allMatch(node -> node.core.peers().present().size() == members.size())
                 && disagreeing(members) == 0;
     }
 
     /** Both are in the order of the origins: nobody has to be searched for. */
     private static boolean sees(Node node, TreeSet<Origin> expected) {
-        Map<Origin, Member> present = node.core.present();
+        Map<Origin, Member> present = node.core.peers().present();
         if (present.size() != expected.size()) {
             return false;
         }

@@ -101,7 +101,7 @@ class FewLinksTest {
             network.start(100, SEEDS);
             network.run(Duration.ofSeconds(4));
             for (Node node : network.nodes) {
-                assertThat(node.core.present().values())
+                assertThat(node.core.peers().present().values())
                         .as("seed %d: whom %s shows", seed, node)
                         .hasSize(100)
                         .allMatch(member -> member.metadata().equals(Map.of("name", member.name())));
@@ -133,7 +133,7 @@ class FewLinksTest {
         network.cut((a, b) -> a == cutOff && b != cutOff || a == halfDeaf && itsNeighbours.indexOf(b) % 2 == 1);
         long cut = network.clock();
         while (network.running().stream()
-                .anyMatch(node -> node != cutOff && node.core.present().containsKey(cutOff.origin()))) {
+                .anyMatch(node -> node != cutOff && node.core.peers().present().containsKey(cutOff.origin()))) {
             network.run(Duration.ofMillis(100));
             assertThat(network.clock() - cut).as("seed %d", seed).isLessThan(60_000_000_000L);
         }

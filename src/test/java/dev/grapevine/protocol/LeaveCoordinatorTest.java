@@ -9,6 +9,7 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Lifecycle;
@@ -31,8 +32,9 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
     private static final Origin OTHER = new Origin(new MemberId(0, 3), 1);
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
-    private final AntiEntropyCore stores = new AntiEntropyCore(
-            SELF, new Lifecycle(), AntiEntropySettings.DEFAULT, new SplittableRandom(1), new Time(0, 0));
+    private final FakeCluster cluster = new FakeCluster();
+    private final AntiEntropyCore stores =
+            new AntiEntropyCore(SELF, cluster, AntiEntropySettings.DEFAULT, new SplittableRandom(1), new Time(0, 0));
     private final Set<Origin> staying = new TreeSet<>(Set.of(PEER, OTHER));
     private final List<Effect> effects = new ArrayList<>();
     private final Lifecycle lifecycle = new Lifecycle();
@@ -44,7 +46,7 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
 
     @Test
     void whoHoldsNothingAloneLeavesAtOnce() {
-        stores.linkUp(PEER, now, effect -> {});
+        linkUp(PEER);
         begin(Phase.LEAVING);
         look(true);
         assertThat(effects).as("announced, and not confirmed yet").hasSize(1);
@@ -55,7 +57,7 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
 
     @Test
     void theEndWaitsUntilAMemberThatStaysHasEverything() {
-        stores.linkUp(PEER, now, effect -> {});
+        linkUp(PEER);
         write();
         begin(Phase.LEAVING);
         departure.confirmed();
@@ -69,7 +71,7 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
 
     @Test
     void aWriteAfterTheAnnouncementIsLeftToTheSecondHandover() {
-        stores.linkUp(PEER, now, effect -> {});
+        linkUp(PEER);
         write();
         begin(Phase.LEAVING);
         departure.confirmed();
@@ -88,8 +90,8 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
 
     @Test
     void aMemberThatGoesTooIsNotCountedOn() {
-        stores.linkUp(PEER, now, effect -> {});
-        stores.linkUp(OTHER, now, effect -> {});
+        linkUp(PEER);
+        linkUp(OTHER);
         write();
         hears(PEER, 1);
         staying.remove(PEER);
@@ -115,7 +117,7 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
 
     @Test
     void aPeerThatNeverAnswersIsWaitedForUntilTheLimitAndNotAgain() {
-        stores.linkUp(PEER, now, effect -> {});
+        linkUp(PEER);
         write();
         begin(Phase.HANDING_OVER);
         look(true);
@@ -146,7 +148,7 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
 
     @Test
     void aPeerThatAnswersIsWaitedForUntilTheDeadline() {
-        stores.linkUp(PEER, now, effect -> {});
+        linkUp(PEER);
         write();
         begin(Phase.LEAVING);
         departure.confirmed();
@@ -243,5 +245,10 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
                 .filter(effect -> effect instanceof Effect.Send send && send.frame() instanceof StoreDigest)
                 .map(effect -> ((Effect.Send) effect).to())
                 .toList();
+    }
+
+    private void linkUp(Origin peer) {
+        cluster.link(peer);
+        stores.linkUp(peer, now, effect -> {});
     }
 }

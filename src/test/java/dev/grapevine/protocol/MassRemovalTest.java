@@ -40,7 +40,7 @@ class MassRemovalTest {
         for (int number = 3; number < 203; number++) {
             gossip(new MemberRumor.Dead(member(number).origin(), 0, WITNESS.origin()));
         }
-        assertThat(core.present()).hasSize(2);
+        assertThat(core.peers().present()).hasSize(2);
         step(new Input.Publish("news", List.of(Bytes.utf8("missed"))));
 
         gossip(new MemberRumor.Alive(FIRST_REMOVED, 1));

@@ -191,7 +191,7 @@ class MisbehaviourTest {
         assertThat(core.refusalOf(EVE)).isEqualTo(DialFailure.NOT_READY);
         assertThat(core.refusalOf(ANN)).isNull();
         step(new Input.LinkDown(EVE.origin(), LinkLoss.LOCAL));
-        assertThat(core.present()).as("it is a member as before").containsKey(EVE.origin());
+        assertThat(core.peers().present()).as("it is a member as before").containsKey(EVE.origin());
         now += 60 * SECOND;
         step(new Input.Tick());
         assertThat(core.refusalOf(EVE)).isNull();

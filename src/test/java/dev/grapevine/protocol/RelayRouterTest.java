@@ -9,23 +9,18 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
-import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.frame.Relayed;
-import dev.grapevine.protocol.health.LinkMonitor;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.topics.DisseminationCore;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class RelayRouterTest {
@@ -37,50 +32,37 @@ class RelayRouterTest {
     private static final StreamDigest HERE = new StreamDigest(List.of());
     private static final Pull PULL = new Pull(ANN.origin(), "news", 1, 2);
 
-    private final TreeSet<Origin> linked = new TreeSet<>(List.of(ANN.origin(), BEN.origin()));
-    private final Map<Origin, Member> present =
-            new TreeMap<>(Map.of(SELF.origin(), SELF, ANN.origin(), ANN, BEN.origin(), BEN, CLE.origin(), CLE));
-    private final TreeSet<Origin> reachable = new TreeSet<>(linked);
-    private final List<Origin> opened = new ArrayList<>();
-    private final DisseminationCore topics = new DisseminationCore(
-            SELF.origin(),
-            DisseminationSettings.DEFAULT,
-            new Random(1),
-            present::containsKey,
-            reachable::contains,
-            () -> 0);
-    private final LinkMonitor links = new LinkMonitor(Duration.ZERO, 1, 0, change -> {});
-    private final RelayRouter detours = new RelayRouter(SELF, linked, links, topics, new RouteRecorder(), reachable);
+    private final FakeCluster cluster = new FakeCluster();
+    private final DisseminationCore topics =
+            new DisseminationCore(SELF.origin(), cluster, DisseminationSettings.DEFAULT, new Random(1), () -> 0);
+    private final RelayRouter detours = new RelayRouter(SELF, cluster, topics, new RouteRecorder());
     private final List<Effect> effects = new ArrayList<>();
+    private final List<Origin> opened = new ArrayList<>();
 
     RelayRouterTest() {
-        links.linkUp(ANN);
-        links.linkUp(BEN);
+        List.of(SELF, ANN, BEN, CLE).forEach(member -> cluster.present.put(member.origin(), member));
+        cluster.link(ANN);
+        cluster.link(BEN);
     }
 
     private final class RouteRecorder implements RelayRouter.Listener {
         @Override
-        public void demand(Origin member) {}
+        public void routeSought(Member member) {}
 
         @Override
-        public void opened(Member member) {
+        public void routeOpened(Member member, Time now) {
+            cluster.table.openRoute(member);
             opened.add(member.origin());
         }
 
         @Override
-        public void closed(Origin member) {
-            opened.remove(member);
+        public void routeClosed(Member member, Time now) {
+            cluster.table.closeRoute(member.origin());
+            opened.remove(member.origin());
         }
 
         @Override
-        public void received(Origin sender, Frame frame) {
-            throw new AssertionError(frame);
-        }
-
-        @Override
-        public @Nullable Member departed(Origin member) {
-            return null;
-        }
+        public void stallReported(Origin peer) {}
     }
 
     private static Member member(int number) {
@@ -90,13 +72,20 @@ class RelayRouterTest {
 
     private List<Effect> tick(double seconds) {
         effects.clear();
-        detours.tick(present, at(seconds), effects::add);
+        detours.tick(at(seconds), effects::add);
         return List.copyOf(effects);
     }
 
     private List<Effect> receive(Member from, Relayed relayed) {
         effects.clear();
-        detours.receive(from.origin(), relayed, present, at(3), effects::add);
+        detours.receive(
+                from.origin(),
+                relayed,
+                (sender, frame) -> {
+                    throw new AssertionError(frame);
+                },
+                at(3),
+                effects::add);
         return List.copyOf(effects);
     }
 
@@ -111,14 +100,14 @@ class RelayRouterTest {
 
     @Test
     void whoHasNoLinkForThreeSecondsIsCalledByWayOfOnePeerAfterTheOther() {
-        linked.remove(BEN.origin());
-        present.remove(BEN.origin());
+        cluster.table.unlink(BEN.origin());
+        cluster.present.remove(BEN.origin());
         assertThat(tick(0)).isEmpty();
         assertThat(tick(2.9)).isEmpty();
         assertThat(tick(3)).containsExactly(toCleBy(ANN));
         assertThat(tick(3.2)).isEmpty();
         assertThat(tick(4)).containsExactly(toCleBy(ANN));
-        linked.add(BEN.origin());
+        cluster.link(BEN);
         List<Effect> calls = new ArrayList<>(tick(5));
         calls.addAll(tick(6));
         assertThat(calls).containsExactlyInAnyOrder(toCleBy(ANN), toCleBy(BEN));
@@ -136,8 +125,8 @@ class RelayRouterTest {
                         BEN.origin(),
                         Lane.BULK,
                         new Relayed(SELF.origin(), List.of(CLE.origin()), Lane.BULK, PULL, ProtocolVersion.CURRENT)));
-        assertThat(detours.tick(present, at(7.9), effects::add)).containsExactly(CLE);
-        assertThat(detours.tick(present, at(8), effects::add)).isEmpty();
+        assertThat(detours.tick(at(7.9), effects::add)).containsExactly(CLE);
+        assertThat(detours.tick(at(8), effects::add)).isEmpty();
         assertThat(detours.route(said)).isEqualTo(said);
     }
 
@@ -162,12 +151,12 @@ class RelayRouterTest {
         assertThat(receive(ANN, new Relayed(CLE.origin(), List.of(), Lane.CONTROL, HERE, ProtocolVersion.OLDEST)))
                 .containsExactly(toCleBy(ANN));
         assertThat(opened).containsExactly(CLE.origin());
-        assertThat(reachable).contains(CLE.origin());
+        assertThat(cluster.table.reachable()).contains(CLE.origin());
 
-        detours.linkDown(ANN.origin(), true, at(4), effects::add);
+        detours.linkDown(ANN.origin(), at(4));
 
         assertThat(opened).isEmpty();
-        assertThat(reachable).doesNotContain(CLE.origin());
+        assertThat(cluster.table.reachable()).doesNotContain(CLE.origin());
     }
 
     @Test

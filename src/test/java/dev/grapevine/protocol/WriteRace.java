@@ -116,7 +116,7 @@ public final class WriteRace {
 
     private static boolean holds(Node node, Bytes key) {
         boolean[] held = {false};
-        node.core.forEachEntry(STORE, (any, value) -> held[0] |= any.equals(key));
+        node.core.stores().forEachEntry(STORE, (any, value) -> held[0] |= any.equals(key));
         return held[0];
     }
 }

@@ -8,6 +8,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.topics.DisseminationCore;
 import java.util.HashSet;
@@ -30,10 +31,9 @@ class CausalMemoryTest {
     private final Set<Origin> present = new HashSet<>();
     private final DisseminationCore core = new DisseminationCore(
             origin(1),
+            new FakeCluster(present::contains),
             DisseminationSettings.DEFAULT,
             new SplittableRandom(1),
-            present::contains,
-            peer -> false,
             () -> 0);
 
     private static Origin origin(long number) {

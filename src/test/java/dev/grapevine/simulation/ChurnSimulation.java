@@ -269,7 +269,7 @@ final class ChurnSimulation {
         long now = context.scheduler().nanos();
         over.values().removeIf(end -> now - end > Duration.ofHours(30).toNanos());
         for (CoreNode node : running()) {
-            for (Origin origin : node.core().present().keySet()) {
+            for (Origin origin : node.core().peers().present().keySet()) {
                 Long end = over.get(origin);
                 longestGhost = Math.max(longestGhost, end == null ? 0 : now - end);
             }
@@ -301,7 +301,8 @@ final class ChurnSimulation {
 
     private String difference() {
         return MembershipMonitor.difference(
-                List.of(slots), node -> new TreeSet<>(node.core().present().keySet()));
+                List.of(slots),
+                node -> new TreeSet<>(node.core().peers().present().keySet()));
     }
 
     Duration longestGhost() {

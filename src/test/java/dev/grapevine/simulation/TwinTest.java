@@ -65,14 +65,14 @@ class TwinTest {
                     .as("seed %d", seed)
                     .containsEntry(lower, JoinState.JOINED)
                     .containsEntry(higher, JoinState.SUPERSEDED);
-            assertThat(higher.core().present()).as("seed %d", seed).hasSize(1);
+            assertThat(higher.core().peers().present()).as("seed %d", seed).hasSize(1);
             for (CoreNode other : others) {
-                Member member = other.core().present().get(lower.origin());
+                Member member = other.core().peers().present().get(lower.origin());
                 assertThat(member).as("seed %d", seed).isNotNull();
                 assertThat(member.address())
                         .as("seed %d", seed)
                         .isEqualTo(lower.host().address());
-                assertThat(other.core().present()).as("seed %d", seed).hasSize(4);
+                assertThat(other.core().peers().present()).as("seed %d", seed).hasSize(4);
             }
         }
     }

@@ -5,6 +5,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallName;
+import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.RejectReason;
@@ -65,7 +66,7 @@ final class Directory {
     }
 
     boolean hasJoined() {
-        return cluster.lifecycle().hasReached(Phase.JOINED);
+        return cluster.hasReached(Phase.JOINED);
     }
 
     /** Uses this member's own handlers only for the names that no other member serves. */
@@ -78,7 +79,7 @@ final class Directory {
         return hasJoined()
                 && !sessions.isAwaitingOffers()
                 && !cluster.isSeeking()
-                && (cluster.lifecycle().hasReached(Phase.LEAVING) || !cluster.isInInitialSync());
+                && (cluster.hasReached(Phase.LEAVING) || !cluster.isInInitialSync());
     }
 
     void offered(Session session, CallMessage.Offer offer) {
@@ -156,12 +157,12 @@ final class Directory {
         Entry entry = entry(name);
         List<Member> members = new ArrayList<>();
         for (Origin origin : index.getOrDefault(name, Set.of())) {
-            Member member = cluster.present().get(origin);
+            Member member = cluster.peers().present().get(origin);
             if (member != null && !sessions.isIntroduced(origin) && !isOffered(entry, origin)) {
                 members.add(member);
             }
         }
-        boolean skipsLocal = cluster.lifecycle().hasReached(Phase.LEAVING) && members.size() + entry.offers.size() > 1;
+        boolean skipsLocal = cluster.hasReached(Phase.LEAVING) && members.size() + entry.offers.size() > 1;
         entry.responders = entry.offers.stream()
                 .filter(responder -> !(skipsLocal && responder.session.isLocal()))
                 .toList();
@@ -212,11 +213,11 @@ final class Directory {
     }
 
     boolean isHealthy(Responder responder) {
-        return responder.session.isLocal() || cluster.linkState(responder.origin()) == LinkState.HEALTHY;
+        return responder.session.isLocal() || cluster.peers().health(responder.origin()) == LinkState.HEALTHY;
     }
 
     boolean isReachable(Responder responder) {
-        return responder.session.isLocal() || cluster.linkState(responder.origin()) != LinkState.STALLED;
+        return responder.session.isLocal() || cluster.peers().health(responder.origin()) != LinkState.STALLED;
     }
 
     /** Returns the least busy responder that can take a call now and is eligible. Equally busy ones take turns. */

@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.calls;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.JobPolicy.History;
 import dev.grapevine.protocol.step.Phase;
 import java.util.HashSet;
@@ -49,7 +50,7 @@ final class LastCopyGuard {
 
     /** A member that is leaving protects nothing, because its jobs would otherwise end with it. */
     boolean protects(Responder worker, History job) {
-        if (copies.removeIf(cluster::hasLeft)) { // its jobs return before its link ends
+        if (copies.removeIf(cluster.peers()::hasLeft)) { // its jobs return before its link ends
             memberLost();
         }
         boolean isFirstShutdown = job.crashes() == 0 && job.departures().count() == 1;
@@ -57,7 +58,7 @@ final class LastCopyGuard {
         return lostAt != null
                 && !step.hasPassed(lostAt + wait)
                 && copies.stream().allMatch(worker.origin()::equals)
-                && !cluster.lifecycle().hasReached(Phase.LEAVING)
+                && !cluster.hasReached(Phase.LEAVING)
                 && (worker.session.isLocal() || cluster.isInInitialSync())
                 && cluster.hasUnstoredData();
     }

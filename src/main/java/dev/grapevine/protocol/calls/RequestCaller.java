@@ -4,6 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallMessage.Reply;
+import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.CallEvent.Cause;
@@ -129,7 +130,12 @@ final class RequestCaller {
         } else if (candidates.isEmpty()) {
             fail(call, Cause.NO_RESPONDER, unlinkedMember(request));
         } else if (isLate) {
-            fail(call, Cause.UNREACHABLE, cluster.exceedsMaxLinks() ? Bytes.utf8(TOO_MANY_MEMBERS) : Bytes.EMPTY);
+            fail(
+                    call,
+                    Cause.UNREACHABLE,
+                    cluster.peers().present().size() - 1 > cluster.maxLinks()
+                            ? Bytes.utf8(TOO_MANY_MEMBERS)
+                            : Bytes.EMPTY);
         } else {
             Responder responder = select(request, candidates);
             if (responder == null) {
@@ -145,7 +151,7 @@ final class RequestCaller {
         if (cluster.isPartial()) {
             return Bytes.EMPTY; // the index lists the responders without a link
         }
-        return cluster.present().values().stream()
+        return cluster.peers().present().values().stream()
                 .filter(member -> request.member() == null || member.id().equals(request.member()))
                 .filter(member -> !sessions.hasLink(member.origin()))
                 .findFirst()

@@ -11,6 +11,7 @@ import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.MembershipFrame;
 import dev.grapevine.protocol.frame.Relayed;
+import dev.grapevine.protocol.peer.PeerView;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.LinkLoad;
@@ -59,6 +60,7 @@ public final class LinkMonitor {
     /** A member on a bad link may be declared dead and return many times, and must not hold up the others each time. */
     private final Map<Origin, Peer> removed = new LinkedHashMap<>();
 
+    private final PeerView paths;
     private final Consumer<Effect.LinkChanged> listener;
     private final long timeout;
 
@@ -74,7 +76,9 @@ public final class LinkMonitor {
     private long dueAt = Long.MAX_VALUE;
     private boolean isAwaiting;
 
-    public LinkMonitor(Duration probeTimeout, long tickNanos, long nanos, Consumer<Effect.LinkChanged> listener) {
+    public LinkMonitor(
+            PeerView paths, Duration probeTimeout, long tickNanos, long nanos, Consumer<Effect.LinkChanged> listener) {
+        this.paths = paths;
         this.timeout = Math.max(MIN_TIMEOUT_NANOS, probeTimeout.toNanos());
         this.maxGap = PingTracker.RETRY_NANOS + tickNanos;
         this.stepNanos = nanos;
@@ -89,15 +93,14 @@ public final class LinkMonitor {
         stepNanos = nanos;
     }
 
-    /** Handles a new connection.  */
-    public void linkUp(Member member) {
+    /** Handles a new connection, and returns its state. A peer that was unhealthy starts on probation. */
+    public LinkState linkUp(Member member) {
         Peer peer = peer(member);
-        peer.isLinked = true;
-        peer.isRelayed = false;
         peer.lag.connected();
         peer.pings.connected(now);
         plan(peer);
         report(peer);
+        return peer.reported.state();
     }
 
     private Peer peer(Member member) {
@@ -107,18 +110,15 @@ public final class LinkMonitor {
         });
     }
 
-    /** Records that a member of a full mesh has no connection. */
-    public void linkDown(Member member) {
-        Peer peer = peer(member);
-        peer.isLinked = false;
-        report(peer);
+    /** Handles a route that opened or closed, or a missing connection that is still wanted. */
+    public void pathChanged(Member member) {
+        report(peer(member));
     }
 
     /** Forgets a peer to which no link is wanted. */
     public void remove(Origin origin) {
         Peer peer = peers.remove(origin);
         if (peer != null && (peer.pings.isLate() || peer.lag.isSkipped())) {
-            peer.isLinked = false;
             peer.reported = new Effect.LinkChanged(origin, LinkState.STALLED, false);
             removed.put(origin, peer);
             if (removed.size() > MAX_REMOVED) {
@@ -129,13 +129,7 @@ public final class LinkMonitor {
 
     /** Forgets the peers without a connection or a route, which is normal in partial-view mode. */
     public void removeUnlinked(Predicate<Origin> hasRoute) {
-        peers.values().removeIf(peer -> !peer.isLinked && !hasRoute.test(peer.member.origin()));
-    }
-
-    public void setRelayed(Member member, boolean isRelayed) {
-        Peer peer = peer(member);
-        peer.isRelayed = isRelayed;
-        report(peer);
+        peers.values().removeIf(peer -> !peer.isLinked() && !hasRoute.test(peer.member.origin()));
     }
 
     /** Watches an outbound frame. The failure detector's pings count too, and are the only ones on an idle link. */
@@ -209,7 +203,7 @@ public final class LinkMonitor {
                 peer.lag.sample(
                         load,
                         load.isFull() || isFetching.test(load.peer()),
-                        !peer.isRelayed && peer.pings.isBroken(now),
+                        !peer.isRelayed() && peer.pings.isBroken(now),
                         interval,
                         now);
                 if (interval == 0 && hasJustFetched.test(load.peer())) {
@@ -230,7 +224,7 @@ public final class LinkMonitor {
             return;
         }
         for (Peer peer : peers.values()) {
-            if (peer.isLinked) {
+            if (peer.isLinked()) {
                 peer.pings.tick(now);
                 report(peer);
                 if (peer.pings.untilPing(pingInterval(), now) <= 0) {
@@ -253,7 +247,7 @@ public final class LinkMonitor {
 
     private void plan(Peer peer) {
         long wait = peer.pings.untilPing(pingInterval(), now);
-        if (peer.isLinked && wait != Long.MAX_VALUE) {
+        if (peer.isLinked() && wait != Long.MAX_VALUE) {
             isAwaiting |= peer.pings.isAwaiting();
             dueAt = Math.min(dueAt, now + (isAwaiting ? Math.min(wait, PingTracker.RETRY_NANOS) : wait));
         }
@@ -284,7 +278,7 @@ public final class LinkMonitor {
     public boolean isPrompt(Origin origin) {
         Peer peer = peers.get(origin);
         return peer != null
-                && peer.isLinked
+                && peer.isLinked()
                 && !peer.pings.isStalled()
                 && peer.pings.isPrompt(now)
                 && !peer.lag.isLagging(now);
@@ -300,15 +294,9 @@ public final class LinkMonitor {
         Peer peer = peers.get(origin);
         return peer != null
                 && isDoubtful(origin)
-                && !peer.isRelayed
+                && !peer.isRelayed()
                 && !peer.pings.stallsRepeatedly()
                 && !peer.lag.isSilent();
-    }
-
-    /** Returns the state of a link; stalled if there is none. */
-    public LinkState state(Origin origin) {
-        Peer peer = peers.get(origin);
-        return peer == null ? LinkState.STALLED : peer.reported.state();
     }
 
     public List<LinkStatus> statuses(ToLongFunction<Origin> backlog) {
@@ -321,12 +309,10 @@ public final class LinkMonitor {
                 .toList();
     }
 
-    private static final class Peer {
+    private final class Peer {
         private final Member member;
         private final PingTracker pings;
         private final LagDetector lag = new LagDetector();
-        private boolean isLinked;
-        private boolean isRelayed;
         private Effect.LinkChanged reported;
 
         Peer(Member member, PingTracker pings) {
@@ -335,9 +321,17 @@ public final class LinkMonitor {
             this.reported = new Effect.LinkChanged(member.origin(), LinkState.HEALTHY, false);
         }
 
+        boolean isLinked() {
+            return paths.isLinked(member.origin());
+        }
+
+        boolean isRelayed() {
+            return paths.isRelayed(member.origin());
+        }
+
         LinkState state(long now) {
-            if (!isLinked || pings.isStalled()) {
-                return isRelayed ? LinkState.RELAYED : LinkState.STALLED;
+            if (!isLinked() || pings.isStalled()) {
+                return isRelayed() ? LinkState.RELAYED : LinkState.STALLED;
             }
             return pings.isLate() || lag.isLagging(now) ? LinkState.LAGGING : LinkState.HEALTHY;
         }

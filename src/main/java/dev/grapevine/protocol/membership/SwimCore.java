@@ -7,6 +7,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.MemberRumor;
 import dev.grapevine.protocol.frame.MembershipFrame;
+import dev.grapevine.protocol.peer.MemberView;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * <p>This is a pure, single-threaded state machine. Each method is one step: it receives the current time and emits its
  * effects in order. Remote input never causes an exception; invalid claims are reported as {@link Effect.Rejected}.
  */
-public final class SwimCore {
+public final class SwimCore implements MemberView {
 
     private final MembershipSettings settings;
     private final LocalPauseDetector pauseDetector;
@@ -56,14 +57,22 @@ public final class SwimCore {
      *
      * @param self the local member
      * @param settings the failure detection and gossip settings
+     * @param holdsJoins whether join events are being held back from the application, which digests tell the peers
      * @param random the source of randomness, used only within steps
      * @param now the current time
      */
-    public SwimCore(Member self, MembershipSettings settings, RandomGenerator random, Time now) {
-        this(self, settings, Refinement.all(), random, now);
+    public SwimCore(
+            Member self, MembershipSettings settings, BooleanSupplier holdsJoins, RandomGenerator random, Time now) {
+        this(self, settings, Refinement.all(), holdsJoins, random, now);
     }
 
-    SwimCore(Member self, MembershipSettings settings, Set<Refinement> refinements, RandomGenerator random, Time now) {
+    SwimCore(
+            Member self,
+            MembershipSettings settings,
+            Set<Refinement> refinements,
+            BooleanSupplier holdsJoins,
+            RandomGenerator random,
+            Time now) {
         this.settings = settings;
         LocalHealth health = new LocalHealth(refinements.contains(Refinement.LOCAL_HEALTH) ? LocalHealth.MAX : 0);
         this.table = new MemberTable(settings.maxMembers());
@@ -78,7 +87,7 @@ public final class SwimCore {
         this.discountsPauses = refinements.contains(Refinement.OWN_PAUSE);
         this.metadata = new MetadataSync(settings, table, sender, view, random);
         this.rumorHandler = new RumorHandler(this.self, table, sender, view, suspicions, prober, metadata);
-        this.sync = new TableSync(settings, table, sender, view, rumorHandler);
+        this.sync = new TableSync(settings, table, sender, view, rumorHandler, holdsJoins);
         this.admission = new LinkAdmissionPolicy(this.self, table, sender, view, rumorHandler);
     }
 
@@ -114,11 +123,6 @@ public final class SwimCore {
         MemberStatus status = status(peer);
         boolean mustRefute = status == MemberStatus.SUSPECT || status == MemberStatus.DEAD;
         return sync.knowsMembersOf(peer, Step.at(now, out)) && !mustRefute && !view.isAnnouncing();
-    }
-
-    /** Sets the test for whether join events are being held back from the application, which digests tell the peers. */
-    public void setHoldingCheck(BooleanSupplier check) {
-        sync.setHoldingCheck(check);
     }
 
     /**
@@ -164,7 +168,7 @@ public final class SwimCore {
         }
     }
 
-    /** Returns the member if it has left, and may still be stopping. */
+    @Override
     public @Nullable Member departed(Origin origin) {
         MemberRecord record = table.peek(origin);
         return record != null && record.status == MemberStatus.LEFT ? record.member : null;
@@ -462,22 +466,12 @@ public final class SwimCore {
         }
     }
 
-    /**
-     * Returns a live, unmodifiable view of the present members. It includes the local member from {@link #join} until
-     * {@link #leave}.
-     *
-     * @return the members by origin, in origin order
-     */
+    @Override
     public Map<Origin, Member> present() {
         return table.present();
     }
 
-    /**
-     * Returns the status of an origin.
-     *
-     * @param origin a member's id and epoch
-     * @return the status, or null if the origin is unknown
-     */
+    @Override
     public @Nullable MemberStatus status(Origin origin) {
         MemberRecord record = table.peek(origin);
         return record == null ? null : record.status;

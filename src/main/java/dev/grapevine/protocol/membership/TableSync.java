@@ -51,7 +51,7 @@ final class TableSync {
     private final TableDelta delta;
     private final TableTransferTracker transfers = new TableTransferTracker();
     private final SyncQuota quota = new SyncQuota();
-    private BooleanSupplier holdsJoins = () -> true;
+    private final BooleanSupplier holdsJoins;
     private long next;
     private long turnover;
 
@@ -66,7 +66,9 @@ final class TableSync {
             MemberTable table,
             GossipSender sender,
             ViewUpdater view,
-            RumorHandler rumorHandler) {
+            RumorHandler rumorHandler,
+            BooleanSupplier holdsJoins) {
+        this.holdsJoins = holdsJoins;
         this.settings = settings;
         this.table = table;
         this.sender = sender;
@@ -86,10 +88,6 @@ final class TableSync {
     boolean knowsMembersOf(Origin peer, Step step) {
         // The reply to a query during a transfer would be mistaken for its end.
         return initial == null || (isIdle() && initial.covers(peer, step));
-    }
-
-    void setHoldingCheck(BooleanSupplier check) {
-        holdsJoins = check;
     }
 
     boolean isReportedByAll() {

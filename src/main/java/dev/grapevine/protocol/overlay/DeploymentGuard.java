@@ -4,6 +4,7 @@ import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.frame.Affiliation;
 import dev.grapevine.protocol.frame.Affiliation.Listing;
+import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Time;
 import java.nio.charset.StandardCharsets;
@@ -12,7 +13,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +48,7 @@ public final class DeploymentGuard {
     private static final long STALE_NANOS = Duration.ofMinutes(3).toNanos();
 
     private final Member self;
+    private final ClusterView cluster;
     private final DialTargets targets;
 
     /** Marks start with their time. The oldest are kept, so that later merges do not displace a common one. */
@@ -55,16 +56,11 @@ public final class DeploymentGuard {
 
     private Set<Long> seeds = new TreeSet<>();
     private boolean hasNoSeeds;
-    private BooleanSupplier lacksReadyPeer = () -> false;
 
-    DeploymentGuard(Member self, DialTargets targets) {
+    DeploymentGuard(Member self, ClusterView cluster, DialTargets targets) {
+        this.cluster = cluster;
         this.self = self;
         this.targets = targets;
-    }
-
-    /** Sets the test for whether this node is in its initial sync without a ready peer. */
-    public void setStartingCheck(BooleanSupplier check) {
-        lacksReadyPeer = check;
     }
 
     /**
@@ -98,7 +94,7 @@ public final class DeploymentGuard {
         if (!target.discovered) {
             return Listing.CONFIRMED;
         }
-        if (lineage.isEmpty() || lacksReadyPeer.getAsBoolean()) {
+        if (lineage.isEmpty() || cluster.lacksReadyPeer()) {
             boolean hasChoice = targets.any(other -> other != target && other.seed && !other.self);
             return hasChoice && now - target.listedSince < TENTATIVE_NANOS ? Listing.TENTATIVE : Listing.CONFIRMED;
         }
@@ -117,7 +113,7 @@ public final class DeploymentGuard {
         if (admitted) {
             return null;
         }
-        boolean undecided = remote.listing() == Listing.TENTATIVE || lacksReadyPeer.getAsBoolean();
+        boolean undecided = remote.listing() == Listing.TENTATIVE || cluster.lacksReadyPeer();
         return undecided ? DialFailure.NOT_READY : DialFailure.FOREIGN_CLUSTER;
     }
 

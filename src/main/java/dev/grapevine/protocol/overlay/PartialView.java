@@ -5,9 +5,9 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.OverlayFrame;
+import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
-import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Phase;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +43,7 @@ final class PartialView {
     /** The maximum delay of the renewal after a healed partition. */
     private static final long RENEWAL_NANOS = 1_000_000_000L;
 
-    private final Lifecycle lifecycle;
+    private final ClusterView cluster;
     private final OverlaySettings settings;
     private final DialBackoff backoff;
     private final RandomGenerator random;
@@ -67,7 +67,7 @@ final class PartialView {
 
     PartialView(
             Origin self,
-            Lifecycle lifecycle,
+            ClusterView cluster,
             OverlaySettings settings,
             DialBackoff backoff,
             RandomGenerator random,
@@ -75,7 +75,7 @@ final class PartialView {
             OpenLinks links,
             DialTargets targets,
             LostMembers lost) {
-        this.lifecycle = lifecycle;
+        this.cluster = cluster;
         this.settings = settings;
         this.backoff = backoff;
         this.random = random;
@@ -92,11 +92,11 @@ final class PartialView {
     }
 
     boolean isLeaving() {
-        return lifecycle.hasReached(Phase.LEAVING);
+        return cluster.hasReached(Phase.LEAVING);
     }
 
     boolean hasLeft() {
-        return lifecycle.hasReached(Phase.LEFT);
+        return cluster.hasReached(Phase.LEFT);
     }
 
     /** Returns whether the views need the link to a peer. */

@@ -347,7 +347,14 @@ public sealed interface Effect {
     /** The gossip rate was adapted. */
     record Tuned(Tuning tuning) implements OfDiagnostics {}
 
-    /** A core needs a temporary link to a member, for an indirect probe, for calls or for a repair. */
+    /**
+     * Opens or keeps a link in partial-view mode. A core repeats this for as long as it needs the link.
+     *
+     * @param acceptsRelay whether a relay may stand in for a link that cannot be dialled
+     */
+    record LinkDemanded(Origin peer, boolean acceptsRelay) implements Internal {}
+
+    /** SWIM needs a temporary link to a member, for a probe. */
     record LinkWanted(Member member) implements Internal {}
 
     /** A member started after this one and is gone, without ever having been in the view. */

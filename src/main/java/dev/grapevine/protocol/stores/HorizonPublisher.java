@@ -5,8 +5,8 @@ import dev.grapevine.clock.HybridClock;
 import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.crdt.DotMap;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.Effects;
-import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.StoreRegistry.Store;
@@ -34,7 +34,7 @@ final class HorizonPublisher {
     /** The pause after a publication, per started KiB. */
     private static final long PAUSE_NANOS = 1_000_000_000L;
 
-    private final Lifecycle lifecycle;
+    private final ClusterView cluster;
     private final StoreRegistry stores;
     private final StoreTombstones tombstones;
     private final HorizonTable horizons;
@@ -43,13 +43,13 @@ final class HorizonPublisher {
     private long pausedUntil;
 
     HorizonPublisher(
-            Lifecycle lifecycle,
+            ClusterView cluster,
             StoreRegistry stores,
             StoreTombstones tombstones,
             LocalWriter writer,
             HybridClock clock,
             Time now) {
-        this.lifecycle = lifecycle;
+        this.cluster = cluster;
         this.stores = stores;
         this.tombstones = tombstones;
         this.horizons = tombstones.horizons();
@@ -133,7 +133,7 @@ final class HorizonPublisher {
             String name = store.replica().name();
             DotGenerator dots = store.replica().dots();
             boolean mayHoldWrites = dots.used().contains(own)
-                    || (!lifecycle.hasReached(Phase.HANDING_OVER)
+                    || (!cluster.hasReached(Phase.HANDING_OVER)
                             && dots.last().origin().equals(own));
             if (mayHoldWrites && !name.equals(HorizonTable.STORE)) {
                 except.put(Horizon.hash(name), store.replica().map().context().run(own));
@@ -144,6 +144,6 @@ final class HorizonPublisher {
         if (before != null && before.upTo().compareTo(upTo) > 0) {
             upTo = before.upTo(); // the clock was set back
         }
-        return new Horizon(upTo, lifecycle.hasReached(Phase.HANDING_OVER) || !own.equals(stores.writer()), except);
+        return new Horizon(upTo, cluster.hasReached(Phase.HANDING_OVER) || !own.equals(stores.writer()), except);
     }
 }

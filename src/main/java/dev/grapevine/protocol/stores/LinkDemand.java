@@ -1,6 +1,6 @@
 package dev.grapevine.protocol.stores;
 
-import java.util.function.IntSupplier;
+import dev.grapevine.protocol.peer.ClusterView;
 
 /** Collects how many peers the stores need links to. In partial-view mode, the overlay dials that many. */
 public final class LinkDemand {
@@ -8,18 +8,15 @@ public final class LinkDemand {
     /** After this wait, some of the linked peers are probably slow or have no vote. */
     private static final long PATIENCE_NANOS = 500_000_000L;
 
-    private IntSupplier limit = () -> Integer.MAX_VALUE;
+    private final ClusterView cluster;
     private int peers;
 
-    LinkDemand() {}
-
-    /** Sets the source of the most links that this member can have. */
-    public void setLimit(IntSupplier maxLinks) {
-        limit = maxLinks;
+    LinkDemand(ClusterView cluster) {
+        this.cluster = cluster;
     }
 
     boolean isPossible(int links) {
-        return links <= limit.getAsInt();
+        return links <= cluster.maxLinks();
     }
 
     /** Demands links with some to spare, and half as many again with each further {@link #PATIENCE_NANOS}. */

@@ -2,11 +2,11 @@ package dev.grapevine.protocol.stores;
 
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.PendingCall.Place;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.Predicate;
 
 /**
  * Decides which peers a write waits for, so that it is visible on them. Link health notices a frozen peer only after
@@ -20,15 +20,15 @@ final class ResponsivePeers {
     private record Miss(String store, DotSet required, long at) {}
 
     private final Map<Origin, Miss> misses = new HashMap<>();
-    private Predicate<Origin> isHealthy = peer -> true;
+    private final ClusterView cluster;
 
-    void setHealthCheck(Predicate<Origin> check) {
-        isHealthy = check;
+    ResponsivePeers(ClusterView cluster) {
+        this.cluster = cluster;
     }
 
     boolean contains(Origin peer, Time now) {
         Miss miss = misses.get(peer);
-        return isHealthy.test(peer) && (miss == null || now.nanos() - miss.at >= SKIP_NANOS);
+        return cluster.isResponsive(peer) && (miss == null || now.nanos() - miss.at >= SKIP_NANOS);
     }
 
     /** Records that a peer has not applied some operations in time. */

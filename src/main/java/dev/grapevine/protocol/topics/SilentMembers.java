@@ -43,8 +43,6 @@ final class SilentMembers {
     /** The present members that have refused a connection since their last link. */
     private final Set<Origin> refusing = new HashSet<>();
 
-    Predicate<Origin> isSilent = member -> false;
-
     SilentMembers(Topology topology) {
         this.topology = topology;
         this.neighbours = topology.neighbours();
@@ -73,7 +71,7 @@ final class SilentMembers {
         // In partial-view mode, only an open link or a long suspicion shows that a member was not killed.
         if (refusing.remove(origin)
                 || status != MemberStatus.DEAD
-                || (topology.isPartial() && !isLinked && !isSilent.test(origin))) {
+                || (topology.isPartial() && !isLinked && !topology.cluster().isSilent(origin))) {
             silent.remove(origin);
         } else if (silent.size() < topology.maxDeparted(Limits.GONE_SOURCES)) {
             silent.putIfAbsent(origin, new Silence(member, now));

@@ -69,11 +69,11 @@ final class NodeLoop {
         node.handshake().setMembershipCheck(core::refusalOf);
         node.handshake().onRedial(peer -> node.commands().accept(new Input.Redialled(peer)));
         node.handshake().setDeployment(core.deployment(), core.starts(), environment::now);
-        node.views().members().setLeaveCheck(core::hasLeft);
+        node.views().members().setLeaveCheck(core.peers()::hasLeft);
         node.views().setBadLinksSource(core::badLinks);
         links.setPublishCapacity(core.publishCapacity());
-        node.views().stores().setEntriesSource(core::entries);
-        node.views().stores().setCatalogSource(core::held, core::forEachStore);
+        node.views().stores().setEntriesSource(core.stores()::entries);
+        node.views().stores().setCatalogSource(core.stores()::held, core.stores()::forEachStore);
         node.storage().connect(eventLoop, node.commands(), core);
     }
 

@@ -61,7 +61,7 @@ final class NodeTimers {
         if (links.isLoaded() || admission.hasWaiters()) {
             node.commands().accept(new Input.LinksLoaded(links.loads(), admission.longestWait()));
         }
-        budget.report(core.stagedBytes(), log::node);
+        budget.report(core.stores().stagedBytes(), log::node);
     }
 
     private void reportLinks(Time now) {
@@ -73,7 +73,7 @@ final class NodeTimers {
 
     /** Runs after every step, because a state transfer can fill the heap between two ticks. */
     void checkBudget() {
-        budget.warnIfHigh(core.stagedBytes(), log::node, stores.catalog()::largest);
+        budget.warnIfHigh(core.stores().stagedBytes(), log::node, stores.catalog()::largest);
     }
 
     /** Returns the nanoseconds until this work needs the next tick; not positive if it is overdue. */

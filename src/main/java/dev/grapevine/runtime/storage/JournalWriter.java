@@ -193,7 +193,7 @@ final class JournalWriter {
         }
         boolean mustWait = policy == SyncPolicy.ALWAYS
                 || (logFailure == null && (hasGap || queuedBytes + inFlightBytes > BACKPRESSURE_BYTES));
-        if (!mustWait || stored == position || !core.isPersistent(store)) {
+        if (!mustWait || stored == position || !core.stores().isPersistent(store)) {
             return Mono.empty();
         }
         return logFailure == null ? waiting.await(position) : Mono.error(notStored(logFailure));
@@ -267,7 +267,7 @@ final class JournalWriter {
                 || (policy == SyncPolicy.EVERY_SECOND && untilSync <= 0);
         if (rotates || !queue.isEmpty() || (syncs && hasUnsynced)) {
             syncedAt = syncs ? now : syncedAt;
-            write(syncs, rotates ? core.capture() : null);
+            write(syncs, rotates ? core.stores().capture() : null);
             return;
         }
         if (now - verifiedAt >= IDLE_CHECK_NANOS) {
@@ -312,7 +312,7 @@ final class JournalWriter {
     }
 
     private void rebuild() {
-        List<StoredState> state = core.capture();
+        List<StoredState> state = core.stores().capture();
         hasGap = false;
         hasUnsynced = false;
         onLogWorker(() -> directory.rebuild(state), (bytes, elapsed) -> {

@@ -141,7 +141,7 @@ public final class NodeStorage implements WriteBarrier {
         if (core == null) {
             throw StoppedErrors.create();
         }
-        return core.capture();
+        return core.stores().capture();
     }
 
     /** Queues the changes of a step. */

@@ -197,7 +197,7 @@ class CallSessionTest {
 
         node.apply(request(2, Bytes.EMPTY));
         sender.send(call(1, QUEUE));
-        assertThat(node.wantedLinks).containsExactly(PEER, sender.member);
+        assertThat(node.wantedLinks).containsExactly(PEER.origin(), sender.member.origin());
     }
 
     @Test

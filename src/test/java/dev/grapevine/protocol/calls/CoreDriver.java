@@ -7,44 +7,42 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.bytes.Bytes;
-import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallMessage.Status;
 import dev.grapevine.protocol.frame.CallSegment;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallCommand.Emit;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.CallEvent.Execute;
 import dev.grapevine.protocol.step.Effect;
-import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.Time;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Runs a {@link CallCore} that has joined a full mesh, in virtual time, and records its effects. */
-final class CoreDriver implements ClusterView {
+final class CoreDriver extends FakeCluster {
 
     static final int TICK_MILLIS = 50;
 
     final Member self;
     final List<Effect.Rejected> rejections = new ArrayList<>();
 
-    final List<Member> wantedLinks = new ArrayList<>();
+    final List<Origin> wantedLinks = new ArrayList<>();
 
     boolean peersHaveLeft;
     boolean isPartial;
     boolean hasUnstoredData;
 
-    private final Lifecycle lifecycle = new Lifecycle();
     private final CallCore core;
-    private final Map<Origin, Member> present = new LinkedHashMap<>();
     private final Map<Origin, List<CallSegment>> segments = new HashMap<>();
     private final List<CallEvent> events = new ArrayList<>();
 
@@ -66,13 +64,8 @@ final class CoreDriver implements ClusterView {
     }
 
     @Override
-    public Lifecycle lifecycle() {
-        return lifecycle;
-    }
-
-    @Override
-    public boolean hasLeft(Origin member) {
-        return peersHaveLeft;
+    public @Nullable MemberStatus status(Origin member) {
+        return peersHaveLeft ? MemberStatus.LEFT : super.status(member);
     }
 
     private void record(Effect effect) {
@@ -80,8 +73,8 @@ final class CoreDriver implements ClusterView {
             segments.computeIfAbsent(send.to(), to -> new ArrayList<>()).add((CallSegment) send.frame());
         } else if (effect instanceof Effect.Calls calls) {
             events.addAll(calls.events());
-        } else if (effect instanceof Effect.LinkWanted wanted) {
-            wantedLinks.add(wanted.member());
+        } else if (effect instanceof Effect.LinkDemanded wanted) {
+            wantedLinks.add(wanted.peer());
         } else {
             rejections.add((Effect.Rejected) effect);
         }
@@ -99,10 +92,12 @@ final class CoreDriver implements ClusterView {
 
     void linkUp(Member peer) {
         present.put(peer.origin(), peer);
+        link(peer);
         step(calls -> calls.linkUp(peer));
     }
 
     void linkDown(Member peer) {
+        table.unlink(peer.origin());
         step(calls -> calls.linkDown(peer.origin()));
     }
 
@@ -158,37 +153,12 @@ final class CoreDriver implements ClusterView {
     }
 
     @Override
-    public Map<Origin, Member> present() {
-        return present;
-    }
-
-    @Override
     public boolean isPartial() {
         return isPartial;
     }
 
     @Override
-    public LinkState linkState(Origin peer) {
-        return LinkState.HEALTHY;
-    }
-
-    @Override
-    public boolean exceedsMaxLinks() {
-        return false;
-    }
-
-    @Override
     public boolean hasUnstoredData() {
         return hasUnstoredData;
-    }
-
-    @Override
-    public boolean isSeeking() {
-        return false;
-    }
-
-    @Override
-    public boolean isInInitialSync() {
-        return false;
     }
 }

@@ -8,11 +8,11 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.MembershipFrame;
 import dev.grapevine.protocol.overlay.OverlayCore;
 import dev.grapevine.protocol.overlay.OverlaySettings;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.JoinState;
-import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.ProtocolEvent;
@@ -87,7 +87,7 @@ final class ClusterHarness {
         Member member;
         final SwimCore swim;
         final OverlayCore overlay;
-        private final Lifecycle lifecycle = new Lifecycle();
+        private final FakeCluster clusterView = new FakeCluster();
         final TreeMap<Origin, Node> links = new TreeMap<>();
         final TreeMap<Origin, MemberStatus> view = new TreeMap<>();
         final Map<ProtocolEvent, Long> noted = new EnumMap<>(ProtocolEvent.class);
@@ -104,8 +104,8 @@ final class ClusterHarness {
 
         Node(Member member) {
             this.member = member;
-            this.swim = new SwimCore(member, settings, refinements, random.split(), time());
-            this.overlay = new OverlayCore(member, lifecycle, overlaySettings, random.split());
+            this.swim = new SwimCore(member, settings, refinements, () -> true, random.split(), time());
+            this.overlay = new OverlayCore(member, clusterView, overlaySettings, random.split());
         }
 
         Origin origin() {
@@ -139,7 +139,7 @@ final class ClusterHarness {
         void leave() {
             step(() -> {
                 swim.leave(time(), this::carryOut);
-                lifecycle.enter(Phase.LEFT);
+                clusterView.lifecycle.enter(Phase.LEFT);
                 overlay.leave(this::carryOut);
             });
         }

@@ -123,7 +123,7 @@ public final class RumorRace {
 
     /** A core that was told of all others as a newcomer is, so that none of it is news. */
     private SwimCore core(int index, List<List<MemberRumor>> table) {
-        SwimCore core = new SwimCore(members.get(index), SETTINGS, random.split(), time());
+        SwimCore core = new SwimCore(members.get(index), SETTINGS, () -> true, random.split(), time());
         core.join(time(), effect -> {});
         Origin teller = members.get(links.get(index).first()).origin();
         for (int peer : links.get(index)) {

@@ -34,7 +34,7 @@ final class SwimScript {
     }
 
     SwimScript(MembershipSettings settings) {
-        core = new SwimCore(self, settings, new SplittableRandom(5), now());
+        core = new SwimCore(self, settings, () -> true, new SplittableRandom(5), now());
     }
 
     /** Joined, linked to these, with all that was said about it out of the way. */

@@ -6,11 +6,11 @@ import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.JoinState;
-import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.Phase;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ class OverlayCoreTest extends OverlayScript {
         Member joiner = new Member(new Origin(self.id(), 2), "joiner", self.address(), "", Map.of());
         Member younger = new Member(new Origin(larger.id(), 3), "younger", larger.address(), "", Map.of());
         OverlayCore overlay =
-                new OverlayCore(joiner, new Lifecycle(), OverlaySettings.DEFAULT, new SplittableRandom(3));
+                new OverlayCore(joiner, new FakeCluster(), OverlaySettings.DEFAULT, new SplittableRandom(3));
         overlay.join(List.of(), false, now(), effect -> {});
         overlay.memberChanged(smaller, MemberStatus.ALIVE, now());
         overlay.memberChanged(younger, MemberStatus.ALIVE, now());
@@ -84,7 +84,7 @@ class OverlayCoreTest extends OverlayScript {
         changed(larger, MemberStatus.LEFT);
         assertThat(changed(smaller, MemberStatus.DEAD)).contains(state(JoinState.ISOLATED));
         assertThat(changed(smaller, MemberStatus.ALIVE)).contains(state(JoinState.JOINED));
-        lifecycle.enter(Phase.LEFT);
+        clusterView.lifecycle.enter(Phase.LEFT);
         core.leave(effects::add);
         assertThat(taken()).containsExactly(state(JoinState.LEFT));
     }
@@ -106,7 +106,7 @@ class OverlayCoreTest extends OverlayScript {
     void aMemberThatHasLeftDialsMembersImmediatelyButNoSeeds() {
         join(SEED);
         meet(smaller);
-        lifecycle.enter(Phase.LEFT);
+        clusterView.lifecycle.enter(Phase.LEFT);
         core.leave(effects::add);
         taken();
         assertThat(linkDown(smaller, LinkLoss.LOST)).containsExactly(new Effect.Dial(smaller.address()));

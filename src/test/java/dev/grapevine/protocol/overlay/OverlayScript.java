@@ -5,11 +5,11 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.JoinState;
-import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.Time;
 import java.util.ArrayList;
@@ -27,8 +27,8 @@ abstract class OverlayScript {
     final Member smaller = member(2);
     final Member larger = member(8);
     final List<Effect> effects = new ArrayList<>();
-    final Lifecycle lifecycle = new Lifecycle();
-    final OverlayCore core = new OverlayCore(self, lifecycle, OverlaySettings.DEFAULT, new SplittableRandom(3));
+    final FakeCluster clusterView = new FakeCluster();
+    final OverlayCore core = new OverlayCore(self, clusterView, OverlaySettings.DEFAULT, new SplittableRandom(3));
     long millis;
 
     static Member member(int number) {

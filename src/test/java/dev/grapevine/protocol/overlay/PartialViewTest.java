@@ -14,10 +14,10 @@ import dev.grapevine.protocol.frame.OverlayFrame.ForwardJoin;
 import dev.grapevine.protocol.frame.OverlayFrame.Join;
 import dev.grapevine.protocol.frame.OverlayFrame.Neighbour;
 import dev.grapevine.protocol.frame.OverlayFrame.Release;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
-import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.Time;
 import java.util.ArrayList;
@@ -34,7 +34,7 @@ class PartialViewTest {
             OverlaySettings.DEFAULT.withMaxPeers(16).withViews(views -> views.withViews(2, 6));
 
     private final List<Effect> effects = new ArrayList<>();
-    private final OverlayCore core = new OverlayCore(member(100), new Lifecycle(), SMALL, new SplittableRandom(5));
+    private final OverlayCore core = new OverlayCore(member(100), new FakeCluster(), SMALL, new SplittableRandom(5));
 
     /** Neighbours as they are told, which never come or go twice. */
     private final TreeSet<Integer> neighbours = new TreeSet<>();

@@ -7,11 +7,11 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.JoinState;
-import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Time;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ class SupersededTest {
 
     private final Member other = member(2);
     private final OverlayCore core =
-            new OverlayCore(member(5), new Lifecycle(), OverlaySettings.DEFAULT, new SplittableRandom(3));
+            new OverlayCore(member(5), new FakeCluster(), OverlaySettings.DEFAULT, new SplittableRandom(3));
     private final List<Effect> effects = new ArrayList<>();
     private long millis;
 

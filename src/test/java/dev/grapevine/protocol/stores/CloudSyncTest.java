@@ -12,9 +12,9 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.frame.Operation;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
-import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Time;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -36,6 +36,7 @@ class CloudSyncTest {
     private record Arrival(int from, AntiEntropyFrame frame) {}
 
     private final AntiEntropyCore[] cores = new AntiEntropyCore[2];
+    private final FakeCluster[] clusters = {new FakeCluster(), new FakeCluster()};
     private final Queue<Arrival> inFlight = new ArrayDeque<>();
     private final List<AntiEntropyFrame> sent = new ArrayList<>();
     private Time now = new Time(0, WALL);
@@ -43,8 +44,8 @@ class CloudSyncTest {
     @BeforeEach
     void start() {
         for (int i = 0; i < 2; i++) {
-            cores[i] = new AntiEntropyCore(
-                    IDS[i], new Lifecycle(), AntiEntropySettings.DEFAULT, new SplittableRandom(i), now);
+            cores[i] =
+                    new AntiEntropyCore(IDS[i], clusters[i], AntiEntropySettings.DEFAULT, new SplittableRandom(i), now);
         }
     }
 
@@ -85,6 +86,7 @@ class CloudSyncTest {
 
     private void linkBoth() {
         for (int i = 0; i < 2; i++) {
+            clusters[i].link(IDS[1 - i]);
             cores[i].linkUp(IDS[1 - i], now, effects(i));
         }
     }

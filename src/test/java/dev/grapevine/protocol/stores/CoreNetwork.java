@@ -10,8 +10,8 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.frame.ContextFrame;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.Effect;
-import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
@@ -60,7 +60,7 @@ final class CoreNetwork {
     private final OriginPruner.Limits named;
     private final List<Member> members = new ArrayList<>();
     private final boolean[][] linked;
-    private final Map<Origin, Lifecycle> lifecycles = new TreeMap<>();
+    private final Map<Origin, FakeCluster> clusters = new TreeMap<>();
     private final PriorityQueue<Arrival> inFlight =
             new PriorityQueue<>(Comparator.comparingLong(Arrival::at).thenComparingLong(Arrival::order));
     private final Map<RejectReason, Integer> rejections = new EnumMap<>(RejectReason.class);
@@ -105,14 +105,14 @@ final class CoreNetwork {
     }
 
     void stopWriting(int at) {
-        lifecycles.get(members.get(at).origin).enter(Phase.HANDING_OVER);
+        clusters.get(members.get(at).origin).lifecycle.enter(Phase.HANDING_OVER);
         step(at, AntiEntropyCore::stopWriting);
     }
 
     private AntiEntropyCore core(Origin origin) {
         return new AntiEntropyCore(
                 origin,
-                lifecycles.computeIfAbsent(origin, added -> new Lifecycle()),
+                clusters.compute(origin, (same, previous) -> new FakeCluster()),
                 settings,
                 named,
                 random.split(),
@@ -136,7 +136,9 @@ final class CoreNetwork {
             linked[a][b] = true;
             linked[b][a] = true;
             changed(a, b, MemberStatus.ALIVE);
+            clusters.get(members.get(a).origin).link(members.get(b).origin);
             step(a, out -> members.get(a).core.linkUp(members.get(b).origin, time(), out::add));
+            clusters.get(members.get(b).origin).link(members.get(a).origin);
             step(b, out -> members.get(b).core.linkUp(members.get(a).origin, time(), out::add));
         }
     }
@@ -146,7 +148,9 @@ final class CoreNetwork {
             linked[a][b] = false;
             linked[b][a] = false;
             changed(a, b, MemberStatus.DEAD);
+            clusters.get(members.get(a).origin).table.unlink(members.get(b).origin);
             step(a, out -> members.get(a).core.linkDown(members.get(b).origin, time(), out::add));
+            clusters.get(members.get(b).origin).table.unlink(members.get(a).origin);
             step(b, out -> members.get(b).core.linkDown(members.get(a).origin, time(), out::add));
         }
     }

@@ -10,8 +10,8 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.frame.Operation;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.Effect;
-import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import java.time.Duration;
@@ -29,12 +29,13 @@ final class Fixture {
     static final Origin THIRD = member(3);
     static final long WALL = 1_000_000;
 
+    private final FakeCluster cluster = new FakeCluster();
     final AntiEntropyCore core;
     Time now = new Time(0, WALL);
     private List<Effect> effects = new ArrayList<>();
 
     Fixture(AntiEntropySettings settings) {
-        core = new AntiEntropyCore(SELF, new Lifecycle(), settings, new SplittableRandom(1), now);
+        core = new AntiEntropyCore(SELF, cluster, settings, new SplittableRandom(1), now);
     }
 
     static Origin member(int number) {
@@ -96,11 +97,13 @@ final class Fixture {
     }
 
     List<Effect> linkUp(Origin peer) {
+        cluster.link(peer);
         core.linkUp(peer, now, start());
         return effects;
     }
 
     List<Effect> linkDown(Origin peer) {
+        cluster.table.unlink(peer);
         core.linkDown(peer, now, start());
         return effects;
     }

@@ -11,8 +11,8 @@ import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.DirectoryId;
-import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.replica.DeadMembers;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
@@ -38,7 +38,7 @@ class VoterTrackerTest {
     private final DeadMembers dead = new DeadMembers();
     private final WriterRegistry writers = new WriterRegistry(SELF, dead, now);
     private final Census census = new Census(SELF, writers, dead, () -> store, () -> false, now);
-    private final VoterTracker tracker = new VoterTracker(SELF, new Lifecycle(), writers, census);
+    private final VoterTracker tracker = new VoterTracker(SELF, new FakeCluster(), writers, census);
     private final CensusWriter writer = new CensusWriter(SELF, census, tracker, writers, List.of(), now);
 
     @ParameterizedTest

@@ -12,6 +12,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.ProtocolEvent;
@@ -21,10 +22,8 @@ import dev.grapevine.protocol.step.TopicPace;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 
@@ -41,7 +40,7 @@ public final class Fixture {
     private final DisseminationCore core;
     private final List<Effect> effects = new ArrayList<>();
     private final Map<Origin, Member> present = new HashMap<>();
-    private final Set<Origin> reachable = new HashSet<>();
+    private final FakeCluster cluster = new FakeCluster(present::containsKey);
     private long nanos = -5_000_000_000L; // the beginning of the clock means nothing, so it may be negative
 
     public Fixture() {
@@ -49,8 +48,7 @@ public final class Fixture {
     }
 
     public Fixture(DisseminationSettings settings) {
-        core = new DisseminationCore(
-                SELF, settings, new SplittableRandom(1), present::containsKey, reachable::contains, () -> 0);
+        core = new DisseminationCore(SELF, cluster, settings, new SplittableRandom(1), () -> 0);
     }
 
     /** A member with links to a few of many, who all are present; the links have no length. */
@@ -156,7 +154,7 @@ public final class Fixture {
     }
 
     public List<Effect> linkUp(Origin peer) {
-        reachable.add(peer);
+        cluster.link(peer);
         effects.clear();
         core.linkUp(peer, now(), effects::add);
         return List.copyOf(effects);
@@ -167,7 +165,7 @@ public final class Fixture {
     }
 
     public List<Effect> linkDown(Origin peer) {
-        reachable.remove(peer);
+        cluster.table.unlink(peer);
         effects.clear();
         core.linkDown(peer, now(), effects::add);
         return List.copyOf(effects);
@@ -219,11 +217,11 @@ public final class Fixture {
 
     /** A link to a peer that is no neighbour. */
     public void temporaryLinkUp(Origin peer) {
-        reachable.add(peer);
+        cluster.link(peer);
     }
 
     public void temporaryLinkDown(Origin peer) {
-        reachable.remove(peer);
+        cluster.table.unlink(peer);
     }
 
     public void join() {

@@ -7,6 +7,7 @@ import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Time;
@@ -370,10 +371,9 @@ public final class LossyMesh {
             this.index = index;
             this.core = new DisseminationCore(
                     origin,
+                    new FakeCluster(peer -> !gone.contains(peer)),
                     settings,
                     new SplittableRandom(random.nextLong()),
-                    peer -> !gone.contains(peer),
-                    peer -> false,
                     () -> 0);
         }
 

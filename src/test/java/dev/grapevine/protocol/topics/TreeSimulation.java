@@ -9,6 +9,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Chunk;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.overlay.SimulatedOverlay;
 import dev.grapevine.protocol.overlay.ViewSettings;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Time;
 import java.time.Duration;
@@ -243,10 +244,9 @@ public final class TreeSimulation {
             this.origin = new Origin(new MemberId(0, number), 1);
             this.core = new DisseminationCore(
                     origin,
+                    new FakeCluster(peer -> nodes.get(numberOf(peer)).isAlive),
                     DisseminationSettings.DEFAULT,
                     new SplittableRandom(random.nextLong()),
-                    peer -> nodes.get(numberOf(peer)).isAlive,
-                    peer -> false,
                     () -> 0);
             core.partial(true, time(), effects::add);
             tickAfter(random.nextLong(TICK));

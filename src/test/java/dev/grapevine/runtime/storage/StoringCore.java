@@ -123,7 +123,8 @@ final class StoringCore {
     /** Returns whether a start from the files as they are now would have the core's state. */
     boolean isWritten() {
         Start loaded = new Start(disk.copy());
-        return loaded.reports.isEmpty() && loaded.content().equals(StoreContent.of(core.capture()));
+        return loaded.reports.isEmpty()
+                && loaded.content().equals(StoreContent.of(core.stores().capture()));
     }
 
     final class DiskWorker implements Executor {

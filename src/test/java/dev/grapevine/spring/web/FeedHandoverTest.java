@@ -18,7 +18,6 @@ import dev.grapevine.topic.Priority;
 import java.io.ByteArrayOutputStream;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -297,7 +296,6 @@ class FeedHandoverTest {
                     .toList(); // as a feed does
         });
         mutate(HandoverFormat.encode(new HandoverFormat.Request("t", Map.of(1L, 2L))), HandoverFormat::decodeRequest);
-        mutate(HexFormat.of().parseHex("0001740000000170000000017300016bffffffff"), HandoverFormat::decodeKeyRequest);
     }
 
     private static void mutate(byte[] valid, Function<byte[], Object> parser) {

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -45,14 +46,14 @@ public final class CreditLedger {
     private final ToLongFunction<String> lastPublished;
 
     /** See {@link RemoteSubscribers#reach}. */
-    private final Predicate<Origin> reach;
+    private final BiPredicate<Origin, Effects> reach;
 
     private final Map<String, Account> accounts = new HashMap<>();
     private final PatternIndex patterns = new PatternIndex();
     private final Map<Origin, Set<Grant>> byPeer = new LinkedHashMap<>();
     private final Set<Grant> exhausted = new LinkedHashSet<>();
 
-    public CreditLedger(int maxStreams, ToLongFunction<String> lastPublished, Predicate<Origin> reach) {
+    public CreditLedger(int maxStreams, ToLongFunction<String> lastPublished, BiPredicate<Origin, Effects> reach) {
         this.maxStreams = maxStreams;
         this.lastPublished = lastPublished;
         this.reach = reach;
@@ -245,7 +246,7 @@ public final class CreditLedger {
                 revoke(grant, out);
             } else {
                 grant.probedAt = now;
-                if (reach.test(grant.peer)) {
+                if (reach.test(grant.peer, out)) {
                     out.add(new Effect.Send(grant.peer, CreditIssuer.LANE, new CreditRequest(grant.account.stream)));
                 }
             }

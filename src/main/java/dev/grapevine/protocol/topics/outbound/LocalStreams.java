@@ -279,10 +279,6 @@ public final class LocalStreams {
         return topology.isPartial() ? null : only;
     }
 
-    public void setSkipCheck(Predicate<Origin> isSkipped) {
-        readers.setSkipCheck(isSkipped);
-    }
-
     /** Returns the largest fetch backlog in bytes among the peers that have not stalled. */
     public long unfetched(long now) {
         long max = 0;

@@ -10,7 +10,6 @@ import java.util.Collection;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,8 +36,6 @@ final class Readers {
     /** The most recently removed members. One that returns with the same epoch keeps its start positions. */
     private final Map<Origin, StreamStarts> removed = new LinkedHashMap<>();
 
-    private Predicate<Origin> isSkipped = peer -> false;
-
     Readers(Topology topology, LocalStreamTable streams, RetainedWindow window, RepairBudget repairs) {
         this.topology = topology;
         this.streams = streams;
@@ -46,12 +43,8 @@ final class Readers {
         this.repairs = repairs;
     }
 
-    void setSkipCheck(Predicate<Origin> check) {
-        isSkipped = check;
-    }
-
     boolean isSkipped(RemoteReader reader) {
-        return isSkipped.test(reader.origin());
+        return topology.cluster().isSkipped(reader.origin());
     }
 
     /** Returns the linked readers. */

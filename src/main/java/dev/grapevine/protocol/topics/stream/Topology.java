@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.topics.stream;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.peer.ClusterView;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
@@ -18,12 +19,18 @@ import org.jspecify.annotations.Nullable;
 public final class Topology {
 
     private final Neighbours neighbours;
+    private final ClusterView cluster;
     private boolean isPartial;
     private boolean wasEverPartial;
     private int peakMembers;
 
-    public Topology(Neighbours neighbours) {
+    public Topology(Neighbours neighbours, ClusterView cluster) {
+        this.cluster = cluster;
         this.neighbours = neighbours;
+    }
+
+    public ClusterView cluster() {
+        return cluster;
     }
 
     public Neighbours neighbours() {

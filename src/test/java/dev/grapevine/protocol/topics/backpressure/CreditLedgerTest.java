@@ -31,7 +31,8 @@ class CreditLedgerTest {
     private final List<Effect> effects = new ArrayList<>();
     private long last;
     private long now;
-    private final CreditLedger ledger = new CreditLedger(65_536, stream -> stream.equals("t") ? last : 0, peer -> true);
+    private final CreditLedger ledger =
+            new CreditLedger(65_536, stream -> stream.equals("t") ? last : 0, (peer, sink) -> true);
 
     private void grant(long received, long window) {
         ledger.granted(PEER, new Credit("t", received, new Demand(window, 1_000, true)), now, effects::add);

@@ -17,6 +17,7 @@ import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.ProtocolEvent;
@@ -430,7 +431,11 @@ class CausalOrderTest {
         List<Cause> named = new ArrayList<>();
         InboundStreams nobody = inboundOfNobody(DisseminationSettings.DEFAULT);
         CausalOrder order = new CausalOrder(
-                SELF, new Topology(new Neighbours()), nobody, origin -> true, DisseminationSettings.DEFAULT);
+                SELF,
+                new Topology(new Neighbours(), new FakeCluster()),
+                nobody,
+                origin -> true,
+                DisseminationSettings.DEFAULT);
         Effects into = order.watch(0, effect -> {});
         for (int number = 0; number < 2 * Limits.CAUSES; number++) {
             into.add(new Effect.Deliver(CHAT, Fixture.origin(100 + number), 1, List.of(sealed("m1"))));
@@ -450,18 +455,21 @@ class CausalOrderTest {
                 SELF,
                 settings,
                 new Pacer(settings, new SplittableRandom(1)),
-                new Topology(new Neighbours()),
+                new Topology(new Neighbours(), new FakeCluster()),
                 null,
                 null,
-                origin -> true,
-                origin -> false);
+                origin -> true);
     }
 
     @Test
     void aMessageIsNoLongerThanOthersTakeWithWhatItDependsOnHoweverLongItIs() {
         DisseminationSettings settings = DisseminationSettings.DEFAULT.withMaxPayloadBytes(100_000);
         CausalOrder order = new CausalOrder(
-                SELF, new Topology(new Neighbours()), inboundOfNobody(settings), origin -> true, settings);
+                SELF,
+                new Topology(new Neighbours(), new FakeCluster()),
+                inboundOfNobody(settings),
+                origin -> true,
+                settings);
         List<Effect> effects = new ArrayList<>();
         for (int number = 100; number < 200; number++) {
             Effect message = new Effect.Deliver(CHAT, Fixture.origin(number), 1, List.of(sealed("m1")));

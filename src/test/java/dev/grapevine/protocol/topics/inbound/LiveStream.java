@@ -9,6 +9,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.Time;
@@ -59,7 +60,7 @@ final class LiveStream {
 
     private static DisseminationCore core(Origin self) {
         return new DisseminationCore(
-                self, DisseminationSettings.DEFAULT, new SplittableRandom(1), peer -> false, peer -> false, () -> 0);
+                self, new FakeCluster(peer -> false), DisseminationSettings.DEFAULT, new SplittableRandom(1), () -> 0);
     }
 
     void linkUp() {

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 /** A subscriber lacks messages 3 and 4 of Ann, who is no neighbour. Its neighbours Ben and Cle cannot supply them. */
 class PublisherRepairTest {
 
-    private static final Effect DIAL = new Effect.LinkWanted(Fixture.member(ANN));
+    private static final Effect DIAL = new Effect.LinkDemanded(ANN, true);
     private static final Effect PULL = control(ANN, new Pull(ANN, NEWS, 3, 4));
     private static final List<Effect> GAP = List.of(gap(ANN, 3, 4), deliver(ANN, 5, 5));
     private static final List<Effect> REPAIRED = List.of(deliver(ANN, 3, 4), deliver(ANN, 5, 5));

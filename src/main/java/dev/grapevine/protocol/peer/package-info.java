@@ -1,0 +1,8 @@
+/**
+ * Internal: what the cores know about peers and about each other. {@code PeerTable} holds the peers, and each core
+ * reads it through the {@code ClusterView} that its constructor receives.
+ */
+@NullMarked
+package dev.grapevine.protocol.peer;
+
+import org.jspecify.annotations.NullMarked;
