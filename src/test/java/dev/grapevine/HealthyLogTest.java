@@ -39,7 +39,7 @@ class HealthyLogTest {
                             line -> assertThat(line)
                                     .isEqualTo("starting; other members can connect to "
                                             + node.self().address()),
-                            line -> assertThat(line).isEqualTo("joined the cluster"),
+                            line -> assertThat(line).isEqualTo("connected to other members"),
                             line -> assertThat(line).isEqualTo("ready, in a cluster of 3 members"),
                             line -> assertThat(line).matches("joined: .*; members now: 3"),
                             line -> assertThat(line).isEqualTo("leaving the cluster"),

@@ -92,6 +92,32 @@ class ScheduleTest {
     }
 
     @Test
+    void eachMemberLogsOnceThatTheTaskCannotRunAndOnceThatItCanRunAgain() {
+        schedule = Schedule.fixedRate(Duration.ofMinutes(5));
+        start();
+        cluster.advance(ofSeconds(1));
+
+        List<String> lines = LogLines.withInfo("dev.grapevine.runtime.lease.TaskRunner", () -> {
+            cluster.partition(Set.of(0), Set.of(1, 2));
+            cluster.crash(2);
+            cluster.advance(Duration.ofMinutes(6));
+            cluster.heal();
+            awaitRuns(1);
+            cluster.advance(SOON);
+        });
+
+        for (int member = 0; member < 2; member++) {
+            String prefix = "/" + cluster.node(member).self().name() + ": ";
+            assertThat(lines)
+                    .filteredOn(line -> line.contains(prefix))
+                    .satisfiesExactly(
+                            line -> assertThat(line)
+                                    .contains("cannot run the scheduled task 'task', and keeps trying: a majority"),
+                            line -> assertThat(line).endsWith("the scheduled task 'task' can run again"));
+        }
+    }
+
+    @Test
     void aTaskLongerThanItsPeriodRunsTheLatestTimeAndReportsTheOthers() {
         task = lasting(ofSeconds(34));
 

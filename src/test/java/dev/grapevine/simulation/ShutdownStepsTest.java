@@ -98,8 +98,22 @@ class ShutdownStepsTest {
         cluster.advance(Duration.ofSeconds(1));
 
         assertThat(summary())
-                .contains("handed over: 1 enqueued jobs")
+                .containsPattern("handed over: 1 enqueued job[,;]")
                 .endsWith("interrupted: 1 calls under leases, 1 requests and jobs; may be lost: nothing");
+    }
+
+    @Test
+    void aCleanStopCountsOneJobInTheSingular() {
+        time(exports.enqueue("a"));
+
+        assertThat(cleanSummary()).endsWith(", after handing over 1 enqueued job and 2 changes to maps and queues");
+    }
+
+    @Test
+    void aCleanStopCountsOneChangeInTheSingular() {
+        time(node.map("stock", Codecs.utf8()).put("a", "1"));
+
+        assertThat(cleanSummary()).endsWith(", after handing over 1 change to maps and queues");
     }
 
     @Test
@@ -204,6 +218,10 @@ class ShutdownStepsTest {
     private boolean succeeds(Mono<?> call) {
         return Boolean.TRUE.equals(
                 cluster.await(call.thenReturn(true).onErrorReturn(IllegalStateException.class, false), LIMIT));
+    }
+
+    private String cleanSummary() {
+        return String.join("\n", LogLines.withInfo("dev.grapevine.runtime.node.NodeShutdown", () -> time(node.stop())));
     }
 
     private String summary() {

@@ -28,6 +28,11 @@ final class Failures {
         return areEnough ? counts + ". A member may still be syncing, or have a slow disk" : counts;
     }
 
+    /** Returns the start of the message for a claim that was neither granted nor denied. The reason follows it. */
+    static String undecided(LeaseName id) {
+        return "Cannot tell whether the " + id + " is free: ";
+    }
+
     static boolean isTimeout(Throwable error) {
         Throwable cause = error;
         for (int depth = 0; depth < MAX_CAUSES && cause != null && !(cause instanceof TimeoutException); depth++) {

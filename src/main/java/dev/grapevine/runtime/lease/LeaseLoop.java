@@ -291,8 +291,7 @@ final class LeaseLoop {
         return reason == Reason.STOPPING || reason == Reason.ORPHANED
                 ? LeaseRuntime.unavailable(request, describe(reason, request))
                 : new LeaseUnavailableException(
-                        "Cannot tell whether the " + request.id + " is free: " + describe(reason, request),
-                        failure(request));
+                        Failures.undecided(request.id) + describe(reason, request), failure(request));
     }
 
     private String describe(Reason reason, LeaseRequest request) {

@@ -70,6 +70,9 @@ final class TaskRunner {
     /** The member whose run had failed when this one's last contention delay began. A frequent task runs again meanwhile. */
     private volatile @Nullable String failingRunner;
 
+    /** The token of the latest record when the attempts began to fail. */
+    private volatile long tokenAtFailure;
+
     private volatile boolean hasFailed;
     private volatile boolean isFailing;
     private volatile boolean isAhead;
@@ -105,6 +108,9 @@ final class TaskRunner {
         Instant next = yielding(timely);
         boolean isDue = next != null && !next.isAfter(now);
         if (runtime.hasResigned() || (last != null && last.status() != Status.RUNNING && !isDue && !mustReplan(last))) {
+            if (last != null && last.token() > tokenAtFailure && last.token() != heldToken) {
+                reportRecovery(); // another member got the lease first
+            }
             warnIfAhead(last, now);
             warnIfMissed(Objects.equals(unrun, timely) ? null : unrun);
             return pause(MAX_PAUSE, next);
@@ -116,7 +122,7 @@ final class TaskRunner {
         }
         Flux<ScheduledRun> attempt = hold(Duration.ZERO, this::underLease)
                 .onBackpressureBuffer()
-                .doOnComplete(() -> isFailing = false)
+                .doOnComplete(this::reportRecovery)
                 .onErrorResume(error -> {
                     warn(error);
                     return retry;
@@ -358,12 +364,21 @@ final class TaskRunner {
         if (error instanceof LeaseLostException) {
             log.warn("{}: {}. Its run is cancelled", node.logName(), error.getMessage());
         } else if (!(error instanceof LeaseHeldException) && !isFailing && !runtime.hasResigned()) {
+            TaskRecord last = history.latest();
+            tokenAtFailure = last == null ? 0 : last.token();
             isFailing = true;
             log.warn(
                     "{}: cannot run the {}, and keeps trying: {}",
                     node.logName(),
                     id,
-                    Failures.describe(error, rule, node));
+                    Failures.describe(error, rule, node).replace(Failures.undecided(id), ""));
+        }
+    }
+
+    private void reportRecovery() {
+        if (isFailing && !runtime.hasResigned()) {
+            isFailing = false;
+            log.info("{}: the {} can run again", node.logName(), id);
         }
     }
 

@@ -123,8 +123,8 @@ final class InitialSyncLog {
     private void refusalsChanged(List<String> reasons) {
         if (!refused && !reasons.isEmpty()) {
             log.warn(
-                    "{}: not ready because the cluster refuses this node: {}. To start without the cluster's data, set"
-                            + " readyWhenRefused (grapevine.maps.ready-when-refused)",
+                    "{}: not ready because the cluster refuses this node: {}. Correct that cause. To start without"
+                            + " the cluster's data instead, set readyWhenRefused (grapevine.maps.ready-when-refused)",
                     node.get(),
                     LogSanitizer.sanitize(reasons.toString()));
         } else if (refused && reasons.isEmpty()) {

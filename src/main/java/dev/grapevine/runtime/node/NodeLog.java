@@ -121,7 +121,7 @@ final class NodeLog {
                     log.warn("{}: isolated from all other members; trying to reconnect", node);
                 }
             }
-            case JOINED -> log.info("{}: joined the cluster", node);
+            case JOINED -> log.info("{}: connected to other members", node);
             case LEFT -> log.info("{}: leaving the cluster", node);
             default -> log.debug("{}: join state {}", node, state);
         }

@@ -235,7 +235,7 @@ public final class NodeShutdown {
                             .mapToLong(queue -> queue.waiting() + queue.delayed() + queue.retrying())
                             .sum();
                     boolean survive = calls.jobs().finish();
-                    summary.handedOver(survive ? jobs : 0, "enqueued jobs");
+                    summary.handedOver(survive ? jobs : 0, "enqueued job", "enqueued jobs");
                     summary.lost(survive ? 0 : jobs, "enqueued jobs");
                 }));
     }
@@ -251,7 +251,7 @@ public final class NodeShutdown {
                     boolean isStored = node.storage().isStoring();
                     boolean isAlarming = node.views().currentJoinState().isPresent()
                             && node.log().leftBehind(result.left(), isStored);
-                    summary.handedOver(result.transferred(), "changes to maps and queues");
+                    summary.handedOver(result.transferred(), "change to maps and queues", "changes to maps and queues");
                     summary.lost(isStored ? 0 : result.left(), "changes to maps and queues", isAlarming);
                     summary.lost(result.unreached(), "slow or unreachable members' share of the last messages");
                 })

@@ -11,8 +11,8 @@ final class ShutdownSummary {
     private final List<String> lost = new ArrayList<>();
     private boolean hasAlarmingLoss;
 
-    void handedOver(long count, String what) {
-        add(handedOver, count, what);
+    void handedOver(long count, String singular, String plural) {
+        add(handedOver, count, count == 1 ? singular : plural);
     }
 
     void interrupted(long count, String what) {

@@ -85,7 +85,7 @@ class NodeLogTest {
         log.joinChanged(new Effect.JoinChanged(JoinState.JOINED));
         nanos += NodeLog.SEED_WARNING_DELAY.toNanos();
         log.tick();
-        assertThat(lines()).containsExactly("INFO shop/till-1: joined the cluster");
+        assertThat(lines()).containsExactly("INFO shop/till-1: connected to other members");
     }
 
     @Test
@@ -131,8 +131,8 @@ class NodeLogTest {
         syncChanged(Filling.FILLED);
         assertThat(lines())
                 .containsExactly(
-                        "WARN shop/till-1: not ready because the cluster refuses this node: [a: expired]. To start without the"
-                                + " cluster's data, set readyWhenRefused (grapevine.maps.ready-when-refused)",
+                        "WARN shop/till-1: not ready because the cluster refuses this node: [a: expired]. Correct that cause."
+                                + " To start without the cluster's data instead, set readyWhenRefused (grapevine.maps.ready-when-refused)",
                         "INFO shop/till-1: refusals no longer delay readiness",
                         "INFO shop/till-1: ready as the only member; it has found no other so far");
     }
