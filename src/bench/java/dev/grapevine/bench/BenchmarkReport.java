@@ -115,7 +115,7 @@ public final class BenchmarkReport {
         replace(SUMMARY, "eight", byPeer("Eight processes", ofEight));
         replace(SUMMARY, "maps", byPeer("10,000 writes", ofMaps));
         replace(SUMMARY, "hazelcast", byPeer("2,000 writes", writes(hazelcast, "Hazelcast")));
-        List<List<String>> rows = new ArrayList<>(List.of(List.of("Three processes", "Peer", "Ratio")));
+        List<List<String>> rows = new ArrayList<>(List.of(List.of("Three processes", "Other system", "Ratio")));
         ofCalls.forEach(each -> each.peers().forEach(peer -> rows.add(List.of(each.label(), peer, each.cell(peer)))));
         replace(SUMMARY, "calls", rows);
 

@@ -13,13 +13,17 @@ public interface Lease {
     String name();
 
     /**
-     * Returns the fencing token. A resource that rejects tokens below the highest it has seen is safe from a holder that
-     * was paused beyond its lease.
+     * Returns the fencing token, with which a resource rejects a holder that was paused beyond its lease.
+     *
+     * <p>Under {@code majority()}, the token is higher than that of every earlier lease of this name. Under
+     * {@code all()}, the two sides of a partition take their tokens from their own clocks, and get equal tokens if they
+     * claim in the same millisecond. A resource should therefore store the holder's member id with the highest token.
+     * It accepts a higher token, or the same token from the same holder.
      *
      * <p>After a full restart without storage, tokens rise only if the members' clocks differ by less than the length
      * of the outage.
      *
-     * @return a positive number, higher than that of every earlier lease of this name, and not consecutive
+     * @return a positive number; tokens are not consecutive
      */
     long token();
 
