@@ -4,6 +4,7 @@ import static dev.grapevine.internal.Arguments.check;
 
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import java.time.Duration;
+import java.util.function.Consumer;
 
 /**
  * Limits and timing of replicated stores and their anti-entropy protocol.
@@ -196,20 +197,7 @@ public record AntiEntropySettings(
      * @return the modified copy
      */
     public AntiEntropySettings withMaxEntryBytes(int maxEntryBytes) {
-        return new AntiEntropySettings(
-                maxEntryBytes,
-                logBytes,
-                syncInterval,
-                maxSyncInterval,
-                chunkBytes,
-                transferTimeout,
-                maxDrift,
-                cloudDots,
-                maxStores,
-                handOverTimeout,
-                readyTimeout,
-                readyGracePeriod,
-                readyWhenRefused);
+        return with(copy -> copy.maxEntryBytes = maxEntryBytes);
     }
 
     /**
@@ -219,20 +207,7 @@ public record AntiEntropySettings(
      * @return the modified copy
      */
     public AntiEntropySettings withLogBytes(long logBytes) {
-        return new AntiEntropySettings(
-                maxEntryBytes,
-                logBytes,
-                syncInterval,
-                maxSyncInterval,
-                chunkBytes,
-                transferTimeout,
-                maxDrift,
-                cloudDots,
-                maxStores,
-                handOverTimeout,
-                readyTimeout,
-                readyGracePeriod,
-                readyWhenRefused);
+        return with(copy -> copy.logBytes = logBytes);
     }
 
     /**
@@ -242,20 +217,7 @@ public record AntiEntropySettings(
      * @return the modified copy
      */
     public AntiEntropySettings withSyncInterval(Duration syncInterval) {
-        return new AntiEntropySettings(
-                maxEntryBytes,
-                logBytes,
-                syncInterval,
-                maxSyncInterval,
-                chunkBytes,
-                transferTimeout,
-                maxDrift,
-                cloudDots,
-                maxStores,
-                handOverTimeout,
-                readyTimeout,
-                readyGracePeriod,
-                readyWhenRefused);
+        return with(copy -> copy.syncInterval = syncInterval);
     }
 
     /**
@@ -265,20 +227,7 @@ public record AntiEntropySettings(
      * @return the modified copy
      */
     public AntiEntropySettings withMaxSyncInterval(Duration maxSyncInterval) {
-        return new AntiEntropySettings(
-                maxEntryBytes,
-                logBytes,
-                syncInterval,
-                maxSyncInterval,
-                chunkBytes,
-                transferTimeout,
-                maxDrift,
-                cloudDots,
-                maxStores,
-                handOverTimeout,
-                readyTimeout,
-                readyGracePeriod,
-                readyWhenRefused);
+        return with(copy -> copy.maxSyncInterval = maxSyncInterval);
     }
 
     /**
@@ -288,20 +237,7 @@ public record AntiEntropySettings(
      * @return the modified copy
      */
     public AntiEntropySettings withChunkBytes(int chunkBytes) {
-        return new AntiEntropySettings(
-                maxEntryBytes,
-                logBytes,
-                syncInterval,
-                maxSyncInterval,
-                chunkBytes,
-                transferTimeout,
-                maxDrift,
-                cloudDots,
-                maxStores,
-                handOverTimeout,
-                readyTimeout,
-                readyGracePeriod,
-                readyWhenRefused);
+        return with(copy -> copy.chunkBytes = chunkBytes);
     }
 
     /**
@@ -311,20 +247,7 @@ public record AntiEntropySettings(
      * @return the modified copy
      */
     public AntiEntropySettings withTransferTimeout(Duration transferTimeout) {
-        return new AntiEntropySettings(
-                maxEntryBytes,
-                logBytes,
-                syncInterval,
-                maxSyncInterval,
-                chunkBytes,
-                transferTimeout,
-                maxDrift,
-                cloudDots,
-                maxStores,
-                handOverTimeout,
-                readyTimeout,
-                readyGracePeriod,
-                readyWhenRefused);
+        return with(copy -> copy.transferTimeout = transferTimeout);
     }
 
     /**
@@ -334,20 +257,7 @@ public record AntiEntropySettings(
      * @return the modified copy
      */
     public AntiEntropySettings withMaxDrift(Duration maxDrift) {
-        return new AntiEntropySettings(
-                maxEntryBytes,
-                logBytes,
-                syncInterval,
-                maxSyncInterval,
-                chunkBytes,
-                transferTimeout,
-                maxDrift,
-                cloudDots,
-                maxStores,
-                handOverTimeout,
-                readyTimeout,
-                readyGracePeriod,
-                readyWhenRefused);
+        return with(copy -> copy.maxDrift = maxDrift);
     }
 
     /**
@@ -357,20 +267,7 @@ public record AntiEntropySettings(
      * @return the modified copy
      */
     public AntiEntropySettings withCloudDots(int cloudDots) {
-        return new AntiEntropySettings(
-                maxEntryBytes,
-                logBytes,
-                syncInterval,
-                maxSyncInterval,
-                chunkBytes,
-                transferTimeout,
-                maxDrift,
-                cloudDots,
-                maxStores,
-                handOverTimeout,
-                readyTimeout,
-                readyGracePeriod,
-                readyWhenRefused);
+        return with(copy -> copy.cloudDots = cloudDots);
     }
 
     /**
@@ -380,20 +277,7 @@ public record AntiEntropySettings(
      * @return the modified copy
      */
     public AntiEntropySettings withMaxStores(int maxStores) {
-        return new AntiEntropySettings(
-                maxEntryBytes,
-                logBytes,
-                syncInterval,
-                maxSyncInterval,
-                chunkBytes,
-                transferTimeout,
-                maxDrift,
-                cloudDots,
-                maxStores,
-                handOverTimeout,
-                readyTimeout,
-                readyGracePeriod,
-                readyWhenRefused);
+        return with(copy -> copy.maxStores = maxStores);
     }
 
     /**
@@ -403,20 +287,7 @@ public record AntiEntropySettings(
      * @return the modified copy
      */
     public AntiEntropySettings withHandOverTimeout(Duration handOverTimeout) {
-        return new AntiEntropySettings(
-                maxEntryBytes,
-                logBytes,
-                syncInterval,
-                maxSyncInterval,
-                chunkBytes,
-                transferTimeout,
-                maxDrift,
-                cloudDots,
-                maxStores,
-                handOverTimeout,
-                readyTimeout,
-                readyGracePeriod,
-                readyWhenRefused);
+        return with(copy -> copy.handOverTimeout = handOverTimeout);
     }
 
     /**
@@ -426,20 +297,7 @@ public record AntiEntropySettings(
      * @return the modified copy
      */
     public AntiEntropySettings withReadyTimeout(Duration readyTimeout) {
-        return new AntiEntropySettings(
-                maxEntryBytes,
-                logBytes,
-                syncInterval,
-                maxSyncInterval,
-                chunkBytes,
-                transferTimeout,
-                maxDrift,
-                cloudDots,
-                maxStores,
-                handOverTimeout,
-                readyTimeout,
-                readyGracePeriod,
-                readyWhenRefused);
+        return with(copy -> copy.readyTimeout = readyTimeout);
     }
 
     /**
@@ -449,20 +307,7 @@ public record AntiEntropySettings(
      * @return the modified copy
      */
     public AntiEntropySettings withReadyGracePeriod(Duration readyGracePeriod) {
-        return new AntiEntropySettings(
-                maxEntryBytes,
-                logBytes,
-                syncInterval,
-                maxSyncInterval,
-                chunkBytes,
-                transferTimeout,
-                maxDrift,
-                cloudDots,
-                maxStores,
-                handOverTimeout,
-                readyTimeout,
-                readyGracePeriod,
-                readyWhenRefused);
+        return with(copy -> copy.readyGracePeriod = readyGracePeriod);
     }
 
     /**
@@ -472,19 +317,41 @@ public record AntiEntropySettings(
      * @return the modified copy
      */
     public AntiEntropySettings withReadyWhenRefused(boolean readyWhenRefused) {
+        return with(copy -> copy.readyWhenRefused = readyWhenRefused);
+    }
+
+    private AntiEntropySettings with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
         return new AntiEntropySettings(
-                maxEntryBytes,
-                logBytes,
-                syncInterval,
-                maxSyncInterval,
-                chunkBytes,
-                transferTimeout,
-                maxDrift,
-                cloudDots,
-                maxStores,
-                handOverTimeout,
-                readyTimeout,
-                readyGracePeriod,
-                readyWhenRefused);
+                copy.maxEntryBytes,
+                copy.logBytes,
+                copy.syncInterval,
+                copy.maxSyncInterval,
+                copy.chunkBytes,
+                copy.transferTimeout,
+                copy.maxDrift,
+                copy.cloudDots,
+                copy.maxStores,
+                copy.handOverTimeout,
+                copy.readyTimeout,
+                copy.readyGracePeriod,
+                copy.readyWhenRefused);
+    }
+
+    private final class Copy {
+        int maxEntryBytes = maxEntryBytes();
+        long logBytes = logBytes();
+        Duration syncInterval = syncInterval();
+        Duration maxSyncInterval = maxSyncInterval();
+        int chunkBytes = chunkBytes();
+        Duration transferTimeout = transferTimeout();
+        Duration maxDrift = maxDrift();
+        int cloudDots = cloudDots();
+        int maxStores = maxStores();
+        Duration handOverTimeout = handOverTimeout();
+        Duration readyTimeout = readyTimeout();
+        Duration readyGracePeriod = readyGracePeriod();
+        boolean readyWhenRefused = readyWhenRefused();
     }
 }

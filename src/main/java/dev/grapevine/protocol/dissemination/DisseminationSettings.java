@@ -4,6 +4,7 @@ import static dev.grapevine.internal.Arguments.atLeast;
 
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import java.time.Duration;
+import java.util.function.Consumer;
 
 /**
  * Size limits and timing of topics. A <em>stream</em> is what one publisher publishes to one topic with one priority.
@@ -129,17 +130,7 @@ public record DisseminationSettings(
      * @return the modified copy
      */
     public DisseminationSettings withMaxPayloadBytes(int maxPayloadBytes) {
-        return new DisseminationSettings(
-                maxPayloadBytes,
-                retainedBytes,
-                retainedAge,
-                reorderMessages,
-                reorderBytes,
-                pullDelay,
-                pullRetry,
-                digestInterval,
-                idleDigestInterval,
-                maxStreams);
+        return with(copy -> copy.maxPayloadBytes = maxPayloadBytes);
     }
 
     /**
@@ -149,17 +140,7 @@ public record DisseminationSettings(
      * @return the modified copy
      */
     public DisseminationSettings withRetainedBytes(long retainedBytes) {
-        return new DisseminationSettings(
-                maxPayloadBytes,
-                retainedBytes,
-                retainedAge,
-                reorderMessages,
-                reorderBytes,
-                pullDelay,
-                pullRetry,
-                digestInterval,
-                idleDigestInterval,
-                maxStreams);
+        return with(copy -> copy.retainedBytes = retainedBytes);
     }
 
     /**
@@ -169,17 +150,7 @@ public record DisseminationSettings(
      * @return the modified copy
      */
     public DisseminationSettings withRetainedAge(Duration retainedAge) {
-        return new DisseminationSettings(
-                maxPayloadBytes,
-                retainedBytes,
-                retainedAge,
-                reorderMessages,
-                reorderBytes,
-                pullDelay,
-                pullRetry,
-                digestInterval,
-                idleDigestInterval,
-                maxStreams);
+        return with(copy -> copy.retainedAge = retainedAge);
     }
 
     /**
@@ -189,17 +160,7 @@ public record DisseminationSettings(
      * @return the modified copy
      */
     public DisseminationSettings withReorderMessages(int reorderMessages) {
-        return new DisseminationSettings(
-                maxPayloadBytes,
-                retainedBytes,
-                retainedAge,
-                reorderMessages,
-                reorderBytes,
-                pullDelay,
-                pullRetry,
-                digestInterval,
-                idleDigestInterval,
-                maxStreams);
+        return with(copy -> copy.reorderMessages = reorderMessages);
     }
 
     /**
@@ -209,17 +170,7 @@ public record DisseminationSettings(
      * @return the modified copy
      */
     public DisseminationSettings withReorderBytes(long reorderBytes) {
-        return new DisseminationSettings(
-                maxPayloadBytes,
-                retainedBytes,
-                retainedAge,
-                reorderMessages,
-                reorderBytes,
-                pullDelay,
-                pullRetry,
-                digestInterval,
-                idleDigestInterval,
-                maxStreams);
+        return with(copy -> copy.reorderBytes = reorderBytes);
     }
 
     /**
@@ -229,17 +180,7 @@ public record DisseminationSettings(
      * @return the modified copy
      */
     public DisseminationSettings withPullDelay(Duration pullDelay) {
-        return new DisseminationSettings(
-                maxPayloadBytes,
-                retainedBytes,
-                retainedAge,
-                reorderMessages,
-                reorderBytes,
-                pullDelay,
-                pullRetry,
-                digestInterval,
-                idleDigestInterval,
-                maxStreams);
+        return with(copy -> copy.pullDelay = pullDelay);
     }
 
     /**
@@ -249,17 +190,7 @@ public record DisseminationSettings(
      * @return the modified copy
      */
     public DisseminationSettings withPullRetry(Duration pullRetry) {
-        return new DisseminationSettings(
-                maxPayloadBytes,
-                retainedBytes,
-                retainedAge,
-                reorderMessages,
-                reorderBytes,
-                pullDelay,
-                pullRetry,
-                digestInterval,
-                idleDigestInterval,
-                maxStreams);
+        return with(copy -> copy.pullRetry = pullRetry);
     }
 
     /**
@@ -269,17 +200,7 @@ public record DisseminationSettings(
      * @return the modified copy
      */
     public DisseminationSettings withDigestInterval(Duration digestInterval) {
-        return new DisseminationSettings(
-                maxPayloadBytes,
-                retainedBytes,
-                retainedAge,
-                reorderMessages,
-                reorderBytes,
-                pullDelay,
-                pullRetry,
-                digestInterval,
-                idleDigestInterval,
-                maxStreams);
+        return with(copy -> copy.digestInterval = digestInterval);
     }
 
     /**
@@ -289,17 +210,7 @@ public record DisseminationSettings(
      * @return the modified copy
      */
     public DisseminationSettings withIdleDigestInterval(Duration idleDigestInterval) {
-        return new DisseminationSettings(
-                maxPayloadBytes,
-                retainedBytes,
-                retainedAge,
-                reorderMessages,
-                reorderBytes,
-                pullDelay,
-                pullRetry,
-                digestInterval,
-                idleDigestInterval,
-                maxStreams);
+        return with(copy -> copy.idleDigestInterval = idleDigestInterval);
     }
 
     /**
@@ -309,16 +220,35 @@ public record DisseminationSettings(
      * @return the modified copy
      */
     public DisseminationSettings withMaxStreams(int maxStreams) {
+        return with(copy -> copy.maxStreams = maxStreams);
+    }
+
+    private DisseminationSettings with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
         return new DisseminationSettings(
-                maxPayloadBytes,
-                retainedBytes,
-                retainedAge,
-                reorderMessages,
-                reorderBytes,
-                pullDelay,
-                pullRetry,
-                digestInterval,
-                idleDigestInterval,
-                maxStreams);
+                copy.maxPayloadBytes,
+                copy.retainedBytes,
+                copy.retainedAge,
+                copy.reorderMessages,
+                copy.reorderBytes,
+                copy.pullDelay,
+                copy.pullRetry,
+                copy.digestInterval,
+                copy.idleDigestInterval,
+                copy.maxStreams);
+    }
+
+    private final class Copy {
+        int maxPayloadBytes = maxPayloadBytes();
+        long retainedBytes = retainedBytes();
+        Duration retainedAge = retainedAge();
+        int reorderMessages = reorderMessages();
+        long reorderBytes = reorderBytes();
+        Duration pullDelay = pullDelay();
+        Duration pullRetry = pullRetry();
+        Duration digestInterval = digestInterval();
+        Duration idleDigestInterval = idleDigestInterval();
+        int maxStreams = maxStreams();
     }
 }

@@ -4,6 +4,7 @@ import static dev.grapevine.internal.Arguments.atLeast;
 import static dev.grapevine.internal.Arguments.positive;
 
 import java.time.Duration;
+import java.util.function.Consumer;
 
 /**
  * Settings of SWIM failure detection and membership gossip. With the defaults, a killed process is detected immediately
@@ -99,19 +100,7 @@ public record MembershipSettings(
      * @return the modified copy
      */
     public MembershipSettings withProbeInterval(Duration probeInterval) {
-        return new MembershipSettings(
-                probeInterval,
-                probeTimeout,
-                indirectProbes,
-                suspicionMultiplier,
-                suspicionMaxMultiplier,
-                retransmitMultiplier,
-                gossipInterval,
-                gossipFanout,
-                syncInterval,
-                deadRetention,
-                leaveTimeout,
-                maxMembers);
+        return with(copy -> copy.probeInterval = probeInterval);
     }
 
     /**
@@ -121,19 +110,7 @@ public record MembershipSettings(
      * @return the modified copy
      */
     public MembershipSettings withProbeTimeout(Duration probeTimeout) {
-        return new MembershipSettings(
-                probeInterval,
-                probeTimeout,
-                indirectProbes,
-                suspicionMultiplier,
-                suspicionMaxMultiplier,
-                retransmitMultiplier,
-                gossipInterval,
-                gossipFanout,
-                syncInterval,
-                deadRetention,
-                leaveTimeout,
-                maxMembers);
+        return with(copy -> copy.probeTimeout = probeTimeout);
     }
 
     /**
@@ -143,19 +120,7 @@ public record MembershipSettings(
      * @return the modified copy
      */
     public MembershipSettings withIndirectProbes(int indirectProbes) {
-        return new MembershipSettings(
-                probeInterval,
-                probeTimeout,
-                indirectProbes,
-                suspicionMultiplier,
-                suspicionMaxMultiplier,
-                retransmitMultiplier,
-                gossipInterval,
-                gossipFanout,
-                syncInterval,
-                deadRetention,
-                leaveTimeout,
-                maxMembers);
+        return with(copy -> copy.indirectProbes = indirectProbes);
     }
 
     /**
@@ -165,19 +130,7 @@ public record MembershipSettings(
      * @return the modified copy
      */
     public MembershipSettings withSuspicionMultiplier(int suspicionMultiplier) {
-        return new MembershipSettings(
-                probeInterval,
-                probeTimeout,
-                indirectProbes,
-                suspicionMultiplier,
-                suspicionMaxMultiplier,
-                retransmitMultiplier,
-                gossipInterval,
-                gossipFanout,
-                syncInterval,
-                deadRetention,
-                leaveTimeout,
-                maxMembers);
+        return with(copy -> copy.suspicionMultiplier = suspicionMultiplier);
     }
 
     /**
@@ -187,19 +140,7 @@ public record MembershipSettings(
      * @return the modified copy
      */
     public MembershipSettings withSuspicionMaxMultiplier(int suspicionMaxMultiplier) {
-        return new MembershipSettings(
-                probeInterval,
-                probeTimeout,
-                indirectProbes,
-                suspicionMultiplier,
-                suspicionMaxMultiplier,
-                retransmitMultiplier,
-                gossipInterval,
-                gossipFanout,
-                syncInterval,
-                deadRetention,
-                leaveTimeout,
-                maxMembers);
+        return with(copy -> copy.suspicionMaxMultiplier = suspicionMaxMultiplier);
     }
 
     /**
@@ -209,19 +150,7 @@ public record MembershipSettings(
      * @return the modified copy
      */
     public MembershipSettings withRetransmitMultiplier(int retransmitMultiplier) {
-        return new MembershipSettings(
-                probeInterval,
-                probeTimeout,
-                indirectProbes,
-                suspicionMultiplier,
-                suspicionMaxMultiplier,
-                retransmitMultiplier,
-                gossipInterval,
-                gossipFanout,
-                syncInterval,
-                deadRetention,
-                leaveTimeout,
-                maxMembers);
+        return with(copy -> copy.retransmitMultiplier = retransmitMultiplier);
     }
 
     /**
@@ -231,19 +160,7 @@ public record MembershipSettings(
      * @return the modified copy
      */
     public MembershipSettings withGossipInterval(Duration gossipInterval) {
-        return new MembershipSettings(
-                probeInterval,
-                probeTimeout,
-                indirectProbes,
-                suspicionMultiplier,
-                suspicionMaxMultiplier,
-                retransmitMultiplier,
-                gossipInterval,
-                gossipFanout,
-                syncInterval,
-                deadRetention,
-                leaveTimeout,
-                maxMembers);
+        return with(copy -> copy.gossipInterval = gossipInterval);
     }
 
     /**
@@ -253,19 +170,7 @@ public record MembershipSettings(
      * @return the modified copy
      */
     public MembershipSettings withGossipFanout(int gossipFanout) {
-        return new MembershipSettings(
-                probeInterval,
-                probeTimeout,
-                indirectProbes,
-                suspicionMultiplier,
-                suspicionMaxMultiplier,
-                retransmitMultiplier,
-                gossipInterval,
-                gossipFanout,
-                syncInterval,
-                deadRetention,
-                leaveTimeout,
-                maxMembers);
+        return with(copy -> copy.gossipFanout = gossipFanout);
     }
 
     /**
@@ -275,19 +180,7 @@ public record MembershipSettings(
      * @return the modified copy
      */
     public MembershipSettings withSyncInterval(Duration syncInterval) {
-        return new MembershipSettings(
-                probeInterval,
-                probeTimeout,
-                indirectProbes,
-                suspicionMultiplier,
-                suspicionMaxMultiplier,
-                retransmitMultiplier,
-                gossipInterval,
-                gossipFanout,
-                syncInterval,
-                deadRetention,
-                leaveTimeout,
-                maxMembers);
+        return with(copy -> copy.syncInterval = syncInterval);
     }
 
     /**
@@ -297,19 +190,7 @@ public record MembershipSettings(
      * @return the modified copy
      */
     public MembershipSettings withDeadRetention(Duration deadRetention) {
-        return new MembershipSettings(
-                probeInterval,
-                probeTimeout,
-                indirectProbes,
-                suspicionMultiplier,
-                suspicionMaxMultiplier,
-                retransmitMultiplier,
-                gossipInterval,
-                gossipFanout,
-                syncInterval,
-                deadRetention,
-                leaveTimeout,
-                maxMembers);
+        return with(copy -> copy.deadRetention = deadRetention);
     }
 
     /**
@@ -319,19 +200,7 @@ public record MembershipSettings(
      * @return the modified copy
      */
     public MembershipSettings withLeaveTimeout(Duration leaveTimeout) {
-        return new MembershipSettings(
-                probeInterval,
-                probeTimeout,
-                indirectProbes,
-                suspicionMultiplier,
-                suspicionMaxMultiplier,
-                retransmitMultiplier,
-                gossipInterval,
-                gossipFanout,
-                syncInterval,
-                deadRetention,
-                leaveTimeout,
-                maxMembers);
+        return with(copy -> copy.leaveTimeout = leaveTimeout);
     }
 
     /**
@@ -341,18 +210,39 @@ public record MembershipSettings(
      * @return the modified copy
      */
     public MembershipSettings withMaxMembers(int maxMembers) {
+        return with(copy -> copy.maxMembers = maxMembers);
+    }
+
+    private MembershipSettings with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
         return new MembershipSettings(
-                probeInterval,
-                probeTimeout,
-                indirectProbes,
-                suspicionMultiplier,
-                suspicionMaxMultiplier,
-                retransmitMultiplier,
-                gossipInterval,
-                gossipFanout,
-                syncInterval,
-                deadRetention,
-                leaveTimeout,
-                maxMembers);
+                copy.probeInterval,
+                copy.probeTimeout,
+                copy.indirectProbes,
+                copy.suspicionMultiplier,
+                copy.suspicionMaxMultiplier,
+                copy.retransmitMultiplier,
+                copy.gossipInterval,
+                copy.gossipFanout,
+                copy.syncInterval,
+                copy.deadRetention,
+                copy.leaveTimeout,
+                copy.maxMembers);
+    }
+
+    private final class Copy {
+        Duration probeInterval = probeInterval();
+        Duration probeTimeout = probeTimeout();
+        int indirectProbes = indirectProbes();
+        int suspicionMultiplier = suspicionMultiplier();
+        int suspicionMaxMultiplier = suspicionMaxMultiplier();
+        int retransmitMultiplier = retransmitMultiplier();
+        Duration gossipInterval = gossipInterval();
+        int gossipFanout = gossipFanout();
+        Duration syncInterval = syncInterval();
+        Duration deadRetention = deadRetention();
+        Duration leaveTimeout = leaveTimeout();
+        int maxMembers = maxMembers();
     }
 }
