@@ -1,5 +1,7 @@
 package dev.grapevine.crdt;
 
+import static dev.grapevine.internal.Hashes.splitMix;
+
 import dev.grapevine.membership.Origin;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,8 +95,8 @@ final class CounterRanges {
     }
 
     static long hash(Origin origin, long first, long last) {
-        long seed = mixed(mixed(mixed(origin.id().high()) ^ origin.id().low()) ^ origin.epoch());
-        return mixed(mixed(seed ^ first) ^ last);
+        long seed = splitMix(splitMix(splitMix(origin.id().high()) ^ origin.id().low()) ^ origin.epoch());
+        return splitMix(splitMix(seed ^ first) ^ last);
     }
 
     /** Returns the counters beyond the run, as dots of the given origin. */
@@ -104,14 +106,6 @@ final class CounterRanges {
                 : beyond.entrySet().stream()
                         .map(span -> new DotRange(origin, span.getKey(), span.getValue()))
                         .toList();
-    }
-
-    /** The SplitMix64 mixing function (Steele, Lea, Flood, "Fast splittable generators", 2014). */
-    private static long mixed(long value) {
-        long z = value + 0x9e3779b97f4a7c15L;
-        z = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;
-        z = (z ^ (z >>> 27)) * 0x94d049bb133111ebL;
-        return z ^ (z >>> 31);
     }
 
     /** Returns the first and last counter of every span, in order. */

@@ -1,5 +1,8 @@
 package dev.grapevine.simulation;
 
+import static dev.grapevine.internal.Hashes.GOLDEN_GAMMA;
+import static dev.grapevine.internal.Hashes.splitMix;
+
 import java.util.random.RandomGenerator;
 
 /**
@@ -11,8 +14,6 @@ import java.util.random.RandomGenerator;
  */
 public final class SimulationRandom implements RandomGenerator {
 
-    private static final long GOLDEN_GAMMA = 0x9E3779B97F4A7C15L;
-
     private long state;
 
     /**
@@ -21,7 +22,7 @@ public final class SimulationRandom implements RandomGenerator {
      * @param seed the same seed gives the same numbers
      */
     public SimulationRandom(long seed) {
-        this.state = mix(seed);
+        this.state = splitMix(seed);
     }
 
     /**
@@ -34,22 +35,15 @@ public final class SimulationRandom implements RandomGenerator {
     public static SimulationRandom derive(long seed, String purpose) {
         long mixed = seed;
         for (int i = 0; i < purpose.length(); i++) {
-            mixed = mix(mixed * 31 + purpose.charAt(i));
+            mixed = splitMix(mixed * 31 + purpose.charAt(i));
         }
         return new SimulationRandom(mixed);
-    }
-
-    static long mix(long value) {
-        long z = value + GOLDEN_GAMMA;
-        z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;
-        z = (z ^ (z >>> 27)) * 0x94D049BB133111EBL;
-        return z ^ (z >>> 31);
     }
 
     @Override
     public long nextLong() {
         state += GOLDEN_GAMMA;
-        return mix(state);
+        return splitMix(state);
     }
 
     @Override

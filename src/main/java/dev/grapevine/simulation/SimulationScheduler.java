@@ -1,5 +1,6 @@
 package dev.grapevine.simulation;
 
+import dev.grapevine.internal.Hashes;
 import dev.grapevine.simulation.network.HostProcess;
 import java.time.Duration;
 import java.util.PriorityQueue;
@@ -194,7 +195,7 @@ public final class SimulationScheduler implements Scheduler {
 
     /** Returns a pseudorandom rank that orders the lanes whose tasks are due at the same instant. */
     private long tieBreaker(long lane, long due) {
-        return SimulationRandom.mix(SimulationRandom.mix(seed ^ lane) + due);
+        return Hashes.splitMix(Hashes.splitMix(seed ^ lane) + due);
     }
 
     void cancelled() {

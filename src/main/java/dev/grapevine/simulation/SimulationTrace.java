@@ -1,5 +1,6 @@
 package dev.grapevine.simulation;
 
+import dev.grapevine.internal.Hashes;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
 import java.time.Duration;
@@ -54,7 +55,7 @@ final class SimulationTrace {
     }
 
     private void mix(long value) {
-        hash = SimulationRandom.mix(hash ^ value);
+        hash = Hashes.splitMix(hash ^ value);
     }
 
     long hash() {

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.jobs;
 
+import dev.grapevine.internal.Hashes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallEvent.Cause;
@@ -131,7 +132,7 @@ final class JobAdopter {
                         && Collections.max(
                                         takers,
                                         Comparator.comparingLong(
-                                                taker -> JobIds.mix(entry.state.serial() ^ JobIds.hash(taker))))
+                                                taker -> Hashes.splitMix(entry.state.serial() ^ JobIds.hash(taker))))
                                 .equals(index.self))
                 .limit(JOBS_PER_AGREEMENT)
                 .toList()
@@ -146,7 +147,7 @@ final class JobAdopter {
     }
 
     private static long score(Origin owner, Origin member) {
-        return JobIds.mix(JobIds.hash(owner) ^ JobIds.hash(member));
+        return Hashes.splitMix(JobIds.hash(owner) ^ JobIds.hash(member));
     }
 
     private long untilAdoption(JobLane lane, long rank, boolean isMinority, boolean isLast) {

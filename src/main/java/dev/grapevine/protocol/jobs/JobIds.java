@@ -1,5 +1,7 @@
 package dev.grapevine.protocol.jobs;
 
+import static dev.grapevine.internal.Hashes.splitMix;
+
 import dev.grapevine.membership.Origin;
 import java.util.HexFormat;
 
@@ -15,27 +17,19 @@ public final class JobIds {
 
     /** Returns a positive number that differs for each member and number. */
     public static long unique(Origin member, long number) {
-        return Math.max(1, mix(hash(member) + number) >>> 1);
+        return Math.max(1, splitMix(hash(member) + number) >>> 1);
     }
 
     /** Returns the hash of a key that orders jobs. */
     public static long hash(String key) {
         long hash = key.length();
         for (int i = 0; i < key.length(); i++) {
-            hash = mix(hash ^ key.charAt(i));
+            hash = splitMix(hash ^ key.charAt(i));
         }
         return hash;
     }
 
     static long hash(Origin member) {
-        return mix(mix(mix(member.id().high()) ^ member.id().low()) ^ member.epoch());
-    }
-
-    /** One step of SplitMix64. */
-    static long mix(long value) {
-        long mixed = value + 0x9e3779b97f4a7c15L;
-        mixed = (mixed ^ (mixed >>> 30)) * 0xbf58476d1ce4e5b9L;
-        mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;
-        return mixed ^ (mixed >>> 31);
+        return splitMix(splitMix(splitMix(member.id().high()) ^ member.id().low()) ^ member.epoch());
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.membership;
 
+import dev.grapevine.internal.Hashes;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
@@ -16,9 +17,6 @@ final class ViewHash {
 
     /** The number of partitions of the id space. */
     static final int BUCKETS = MembershipFrame.SYNC_BUCKETS;
-
-    private static final long PRIME = 0x100000001b3L;
-    private static final long BASIS = 0xcbf29ce484222325L;
 
     private final long[] buckets = new long[BUCKETS];
     private long root;
@@ -38,12 +36,12 @@ final class ViewHash {
     }
 
     static int bucketOf(MemberId id) {
-        return (int) (finished(mix(mix(BASIS, id.high()), id.low())) >>> 56);
+        return (int) (finished(mix(mix(Hashes.FNV_BASIS, id.high()), id.low())) >>> 56);
     }
 
     /** Returns the hash of a present member's record. */
     static long hashOf(Origin origin, MemberStatus status, long incarnation) {
-        long hash = mix(mix(BASIS, origin.id().high()), origin.id().low());
+        long hash = mix(mix(Hashes.FNV_BASIS, origin.id().high()), origin.id().low());
         hash = mix(mix(hash, origin.epoch()), incarnation);
         return finished(mix(hash, status == MemberStatus.SUSPECT ? 1 : 0));
     }
@@ -55,7 +53,7 @@ final class ViewHash {
 
     /** FNV-1a over a word. */
     private static long mix(long hash, long word) {
-        long mixed = (hash ^ word) * PRIME;
+        long mixed = Hashes.fnvStep(hash, word);
         return mixed ^ (mixed >>> 32);
     }
 

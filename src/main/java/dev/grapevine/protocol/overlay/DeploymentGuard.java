@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.overlay;
 
+import dev.grapevine.internal.Hashes;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.frame.Affiliation;
@@ -7,7 +8,6 @@ import dev.grapevine.protocol.frame.Affiliation.Listing;
 import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Time;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -142,7 +142,7 @@ public final class DeploymentGuard {
     public void admitted(Collection<Long> remote, Time now) {
         lineage.addAll(remote);
         if (lineage.isEmpty()) {
-            long unique = hash(self.origin().id() + " " + self.address() + " " + now.nanos());
+            long unique = Hashes.fnvOfUtf8(self.origin().id() + " " + self.address() + " " + now.nanos());
             lineage.add((now.wallMillis() / 1000) << 31 | unique >>> 33);
         }
         while (lineage.size() > Affiliation.MAX_LINEAGE) {
@@ -151,15 +151,6 @@ public final class DeploymentGuard {
     }
 
     private static long hash(Address address) {
-        return hash(address.toString());
-    }
-
-    /** FNV-1a with 64 bits. */
-    private static long hash(String text) {
-        long hash = 0xcbf29ce484222325L;
-        for (byte next : text.getBytes(StandardCharsets.UTF_8)) {
-            hash = (hash ^ (next & 0xff)) * 0x100000001b3L;
-        }
-        return hash;
+        return Hashes.fnvOfUtf8(address.toString());
     }
 }

@@ -1,5 +1,7 @@
 package dev.grapevine.spring.web;
 
+import static dev.grapevine.internal.Hashes.mix64;
+
 import dev.grapevine.internal.Varints;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Priority;
@@ -62,19 +64,12 @@ final class Cursor {
 
     /** Returns the key of a stream: 48 bits for the publisher, and the lowest for the priority. */
     static long key(Origin publisher, Priority priority) {
-        long digest = mix(mix(mix(publisher.id().high()) ^ publisher.id().low()) ^ publisher.epoch());
+        long digest = mix64(mix64(mix64(publisher.id().high()) ^ publisher.id().low()) ^ publisher.epoch());
         return ((digest >>> 16) << 1) | (priority == Priority.CRITICAL ? CRITICAL : 0);
     }
 
     static int fingerprint(Origin member) {
         return (int) (key(member, Priority.NORMAL) >>> 25);
-    }
-
-    /** The finalizer of SplitMix64. */
-    private static long mix(long bits) {
-        long z = (bits ^ (bits >>> 30)) * 0xbf58476d1ce4e5b9L;
-        z = (z ^ (z >>> 27)) * 0x94d049bb133111ebL;
-        return z ^ (z >>> 31);
     }
 
     /** Returns the bytes that bind a cursor to its topic. */

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.topics.outbound;
 
+import dev.grapevine.internal.Hashes;
 import java.util.BitSet;
 
 /**
@@ -17,7 +18,7 @@ final class ForgottenStreams {
 
     void add(String name, long last) {
         highest = Math.max(highest, last);
-        long hash = hash(name);
+        long hash = Hashes.fnvOfChars(name); // similar names often share their hashCode
         for (int probe = 0; probe < PROBES; probe++) {
             filter.set(index(hash, probe));
         }
@@ -25,7 +26,7 @@ final class ForgottenStreams {
 
     /** Returns an upper bound of a stream's last sequence, or 0 if it was never dropped. */
     long last(String name) {
-        long hash = hash(name);
+        long hash = Hashes.fnvOfChars(name);
         for (int probe = 0; probe < PROBES; probe++) {
             if (!filter.get(index(hash, probe))) {
                 return 0;
@@ -34,20 +35,8 @@ final class ForgottenStreams {
         return highest;
     }
 
-    /** FNV-1a, because similar names often share their {@code hashCode}. */
-    private static long hash(String name) {
-        long hash = 0xcbf29ce484222325L;
-        for (int i = 0; i < name.length(); i++) {
-            hash = (hash ^ name.charAt(i)) * 0x100000001b3L;
-        }
-        return hash;
-    }
-
-    /** Mixes as SplitMix64 does. */
     private static int index(long hash, int probe) {
-        long bits = hash + probe * 0x9e3779b97f4a7c15L;
-        bits = (bits ^ (bits >>> 30)) * 0xbf58476d1ce4e5b9L;
-        bits = (bits ^ (bits >>> 27)) * 0x94d049bb133111ebL;
+        long bits = Hashes.mix64(hash + probe * Hashes.GOLDEN_GAMMA);
         return (int) (bits >>> (Long.SIZE - INDEX_BITS));
     }
 }
