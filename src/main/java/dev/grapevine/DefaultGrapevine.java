@@ -117,7 +117,8 @@ final class DefaultGrapevine implements Grapevine {
 
     @Override
     public Mono<Void> ready() {
-        return views.filling(config.environment().lifecycle())
+        return views.filling()
+                .changes(config.environment().lifecycle())
                 .filter(Filling::isReady)
                 .next()
                 .switchIfEmpty(Mono.error(StoppedErrors::create))
@@ -132,7 +133,7 @@ final class DefaultGrapevine implements Grapevine {
     @Override
     @Deprecated
     public Filling currentFilling() {
-        return views.currentFilling();
+        return views.filling().get();
     }
 
     @Override
@@ -188,17 +189,17 @@ final class DefaultGrapevine implements Grapevine {
 
     @Override
     public Flux<JoinState> joinState() {
-        return views.joinStates(delivery);
+        return views.joinState().changes(delivery);
     }
 
     @Override
     public Flux<NodeHealth> health() {
-        return views.health(delivery);
+        return views.health().changes(delivery);
     }
 
     @Override
     public Flux<Tuning> tuning() {
-        return views.tuning(delivery);
+        return views.tuning().changes(delivery);
     }
 
     @Override
@@ -249,13 +250,13 @@ final class DefaultGrapevine implements Grapevine {
 
     @Override
     public NodeHealth currentHealth() {
-        return views.currentHealth();
+        return views.health().get();
     }
 
     @Override
     @Deprecated
     public Optional<JoinState> currentJoinState() {
-        return views.currentJoinState();
+        return views.joinState().find();
     }
 
     @Override

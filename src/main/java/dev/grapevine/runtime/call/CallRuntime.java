@@ -92,6 +92,14 @@ public final class CallRuntime {
         this.usage = new JobUsage(maxJobBytes, budget, observer);
     }
 
+    public LocalHandlers handlers() {
+        return handlers;
+    }
+
+    public DeadLetterDelivery deadLetters() {
+        return context.deadLetters();
+    }
+
     public Scheduler threads() {
         return threads;
     }
@@ -250,11 +258,6 @@ public final class CallRuntime {
         return Objects.requireNonNull(jobs);
     }
 
-    /** Sets whether topic subscribers are draining their backlog, for which a stopping node still accepts calls. */
-    public void setDrainingSubscribers(boolean draining) {
-        handlers.setDrainingSubscribers(draining);
-    }
-
     /** Completes on the event loop when the open calls have ended, or have been cancelled at the timeout. */
     public Mono<Void> drain(Duration timeout) {
         return Mono.create(sink -> {
@@ -280,25 +283,10 @@ public final class CallRuntime {
         List.copyOf(queues.values()).forEach(QueueState::close);
     }
 
-    /** Returns whether, after {@link #close}, a subscriber is still making progress with its dead letters. */
-    public boolean isDeliveringDeadLetters() {
-        return context.deadLetters().isBusy();
-    }
-
-    /** Returns how many handlers the shutdown has interrupted. */
-    public int interruptedHandlers() {
-        return handlers.interrupted();
-    }
-
     /** Returns how many jobs of {@code send} have become dead letters. */
     public long givenUpSends() {
         return List.copyOf(queues.values()).stream()
                 .mapToLong(queue -> queue.log.total())
                 .sum();
-    }
-
-    /** Returns the number of dead letters that subscribers have yet to take. */
-    public long unconsumedDeadLetters() {
-        return context.deadLetters().unconsumed();
     }
 }

@@ -9,7 +9,7 @@ import reactor.core.publisher.SignalType;
 import reactor.core.scheduler.Schedulers;
 
 /** Delivers a node's dead letters to their subscribers, and follows their progress for the shutdown. Thread-safe. */
-final class DeadLetterDelivery {
+public final class DeadLetterDelivery {
 
     /** How long after taking a letter a subscriber is assumed to be working on it. */
     private static final long PROGRESS_NANOS = 2_000_000_000L;
@@ -82,7 +82,7 @@ final class DeadLetterDelivery {
     }
 
     /** Returns whether a subscriber is making progress. Meaningful once the streams have been completed. */
-    synchronized boolean isBusy() {
+    public synchronized boolean isBusy() {
         if (!hasDelivered) {
             return false;
         }
@@ -91,7 +91,7 @@ final class DeadLetterDelivery {
     }
 
     /** Returns the number of letters that subscribers have yet to take. */
-    synchronized long unconsumed() {
+    public synchronized long unconsumed() {
         return subscribers.stream().mapToLong(progress -> progress.unconsumed).sum();
     }
 }

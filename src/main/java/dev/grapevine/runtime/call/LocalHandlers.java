@@ -30,7 +30,7 @@ import reactor.core.scheduler.Scheduler;
 import reactor.util.context.ContextView;
 
 /** The responders and workers of a node, and their running invocations. Thread-safe. */
-final class LocalHandlers {
+public final class LocalHandlers {
 
     /** The limit of threads that one handler can block, so that it does not starve the others. */
     private static final int MAX_THREADS = RequestService.DEFAULT_CONCURRENCY;
@@ -174,11 +174,13 @@ final class LocalHandlers {
         }
     }
 
-    int interrupted() {
+    /** Returns how many handlers the shutdown has interrupted. */
+    public int interrupted() {
         return interrupted.size();
     }
 
-    void setDrainingSubscribers(boolean draining) {
+    /** Sets whether topic subscribers are draining their backlog, for which a stopping node still accepts calls. */
+    public void setDrainingSubscribers(boolean draining) {
         drainsSubscribers = draining;
     }
 

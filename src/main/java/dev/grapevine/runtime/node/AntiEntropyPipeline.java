@@ -69,7 +69,7 @@ final class AntiEntropyPipeline {
             if (over.left() > 0) {
                 observer.leftBehind(over.left());
             }
-            views.handedOver(over);
+            views.handedOver().tryEmitNext(over);
         } else {
             throw Step.unhandled(effect);
         }

@@ -148,7 +148,7 @@ final class EffectDispatcher {
         } else if (effect instanceof Effect.Tuned tuned) {
             log.debug("Adapted the gossip rate: {}", tuned.tuning());
             observer.tuned(tuned.tuning());
-            views.tuned(tuned.tuning());
+            views.tuning().set(tuned.tuning());
         } else if (effect instanceof Effect.Rejected rejected) {
             reject(rejected);
         } else {

@@ -134,8 +134,9 @@ public final class HandleRegistry {
                             budget,
                             views.confirmations(),
                             views.quorum(),
-                            () -> views.currentFilling().isReady(),
-                            views.filling(delivery)
+                            () -> views.filling().get().isReady(),
+                            views.filling()
+                                    .changes(delivery)
                                     .filter(filling -> filling.isReady())
                                     .next(),
                             delivery,

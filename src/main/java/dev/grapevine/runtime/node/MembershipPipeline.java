@@ -50,20 +50,20 @@ final class MembershipPipeline {
             observer.memberChanged(changed.member(), changed.status());
         } else if (effect instanceof Effect.JoinChanged changed) {
             log.joinChanged(changed);
-            views.joinChanged(changed.state());
+            views.joinState().set(changed.state());
             observer.joinChanged(changed.state());
         } else if (effect instanceof Effect.ModeChanged changed) {
             log.modeChanged(changed);
             views.modeChanged(changed);
         } else if (effect instanceof Effect.HealthChanged changed) {
             log.healthChanged(changed.health());
-            views.healthChanged(changed.health());
+            views.health().set(changed.health());
             observer.healthChanged(changed.health());
         } else if (effect instanceof Effect.AbsenceChanged changed) {
             log.absenceChanged(
                     changed, views.quorum().isOutvoted(views.members().members().size()));
         } else if (effect instanceof Effect.LeaveConfirmed) {
-            views.leaveConfirmed();
+            views.left().tryEmitEmpty();
         } else {
             throw Step.unhandled(effect);
         }

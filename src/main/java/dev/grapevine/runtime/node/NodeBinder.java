@@ -126,7 +126,7 @@ public final class NodeBinder {
         endpoint.tls().subscribe(this::tlsChanged);
         node.ingress().open(admission);
         node.ingress()
-                .followInitialSync(node.views().filling(Schedulers.immediate()), transport.scheduler())
+                .followInitialSync(node.views().filling().changes(Schedulers.immediate()), transport.scheduler())
                 .subscribe();
         node.calls().open(transport.scheduler());
         JobStore jobs = new ReplicatedJobStore(node, described.origin(), transport.scheduler());
@@ -194,7 +194,7 @@ public final class NodeBinder {
     }
 
     private SeedResolver.Phase phase() {
-        if (node.views().currentFilling().isReady()) {
+        if (node.views().filling().get().isReady()) {
             return SeedResolver.Phase.READY;
         }
         return node.views().members().members().size() > 1 ? SeedResolver.Phase.STARTING : SeedResolver.Phase.ALONE;

@@ -168,6 +168,7 @@ public final class NodeShutdown {
         node.commands().accept(new Input.Leave());
         return node.views()
                 .left()
+                .asMono()
                 .take(until(Cutoff.WORK), eventLoop())
                 .doOnSuccess(none -> lifecycle.enter(Phase.LEFT));
     }
@@ -201,9 +202,9 @@ public final class NodeShutdown {
             return Mono.empty();
         }
         SubscriberDrain drain = new SubscriberDrain(node.views().topics(), now());
-        calls.setDrainingSubscribers(true);
+        calls.handlers().setDrainingSubscribers(true);
         return awaitWork(() -> isAwaitedByUser || drain.isDone(now()))
-                .doOnTerminate(() -> calls.setDrainingSubscribers(false))
+                .doOnTerminate(() -> calls.handlers().setDrainingSubscribers(false))
                 .then(drainCalls());
     }
 
@@ -246,10 +247,11 @@ public final class NodeShutdown {
         node.ingress().endPublishing();
         Mono<Effect.HandedOver> begin = Mono.fromRunnable(() ->
                 node.commands().accept(new Input.HandOver(until(Cutoff.STATE).toNanos())));
-        return Flux.merge(node.views().handedOver().take(1), begin) // subscribe first: the answer may be synchronous
+        // Subscribe first: the answer may be synchronous.
+        return Flux.merge(node.views().handedOver().asFlux().take(1), begin)
                 .doOnNext(result -> {
                     boolean isStored = node.storage().isStoring();
-                    boolean isAlarming = node.views().currentJoinState().isPresent()
+                    boolean isAlarming = node.views().joinState().find().isPresent()
                             && node.log().leftBehind(result.left(), isStored);
                     summary.handedOver(result.transferred(), "change to maps and queues", "changes to maps and queues");
                     summary.lost(isStored ? 0 : result.left(), "changes to maps and queues", isAlarming);
@@ -292,7 +294,8 @@ public final class NodeShutdown {
 
     private Mono<Void> deadLettersHandled(Scheduler timer) {
         Duration limit = Duration.ofNanos(Math.max(timeouts.drain(), USERS_LIMIT.toNanos()));
-        return poll(timer, () -> until(Cutoff.CLOSE, limit), () -> !calls.isDeliveringDeadLetters());
+        return poll(timer, () -> until(Cutoff.CLOSE, limit), () -> !calls.deadLetters()
+                .isBusy());
     }
 
     /**
@@ -331,10 +334,10 @@ public final class NodeShutdown {
     }
 
     private void report() {
-        summary.interrupted(calls.interruptedHandlers(), "requests and jobs");
+        summary.interrupted(calls.handlers().interrupted(), "requests and jobs");
         summary.interrupted(node.acknowledgements().isHandling() ? 1 : 0, "or more unfinished handlers of messages");
         summary.lost(calls.givenUpSends() - earlierDeadLetters, "sends that became dead letters");
-        summary.lost(calls.unconsumedDeadLetters(), "dead letters not yet consumed");
+        summary.lost(calls.deadLetters().unconsumed(), "dead letters not yet consumed");
         summary.lost(node.views().topics().unconsumed(), "messages not yet consumed");
         node.acknowledgements().close();
         summary.lost(hook.lostEvents().getAsLong(), "shared events");

@@ -26,10 +26,7 @@ import java.util.OptionalInt;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
-import reactor.core.scheduler.Scheduler;
 
 /**
  * The state of a node that users read and subscribe to: members, topics, stores, health and readiness. Updated on the
@@ -121,28 +118,12 @@ public final class NodeViews {
         pending.clear();
     }
 
-    void joinChanged(JoinState state) {
-        joinState.set(state);
+    public LatestValue<JoinState> joinState() {
+        return joinState;
     }
 
-    public Flux<JoinState> joinStates(Scheduler delivery) {
-        return joinState.changes(delivery);
-    }
-
-    public Optional<JoinState> currentJoinState() {
-        return joinState.find();
-    }
-
-    void healthChanged(NodeHealth changed) {
-        health.set(changed);
-    }
-
-    public Flux<NodeHealth> health(Scheduler delivery) {
-        return health.changes(delivery);
-    }
-
-    public NodeHealth currentHealth() {
-        return health.get();
+    public LatestValue<NodeHealth> health() {
+        return health;
     }
 
     void setBadLinksSource(Supplier<OptionalInt> source) {
@@ -178,12 +159,8 @@ public final class NodeViews {
         return links;
     }
 
-    void tuned(Tuning changed) {
-        tuning.set(changed);
-    }
-
-    public Flux<Tuning> tuning(Scheduler delivery) {
-        return tuning.changes(delivery);
+    public LatestValue<Tuning> tuning() {
+        return tuning;
     }
 
     public InitialSync initialSync() {
@@ -195,13 +172,9 @@ public final class NodeViews {
         filling.set(changed);
     }
 
-    /** Emits the progress of the initial sync, and then each change. */
-    public Flux<Filling> filling(Scheduler delivery) {
-        return filling.changes(delivery);
-    }
-
-    public Filling currentFilling() {
-        return filling.get();
+    /** Returns the progress of the initial sync. Set it only through {@link #fillingChanged}. */
+    public LatestValue<Filling> filling() {
+        return filling;
     }
 
     void tlsChanged(TlsStatus changed) {
@@ -212,21 +185,13 @@ public final class NodeViews {
         return Optional.ofNullable(tls);
     }
 
-    void handedOver(Effect.HandedOver result) {
-        handedOver.tryEmitNext(result);
-    }
-
     /** Emits, on the event loop, the result of each future hand-over. */
-    Flux<Effect.HandedOver> handedOver() {
-        return handedOver.asFlux();
+    Sinks.Many<Effect.HandedOver> handedOver() {
+        return handedOver;
     }
 
-    void leaveConfirmed() {
-        left.tryEmitEmpty();
-    }
-
-    Mono<Void> left() {
-        return left.asMono();
+    Sinks.Empty<Void> left() {
+        return left;
     }
 
     /** Completes all streams and ends the calls that wait for confirmations. */

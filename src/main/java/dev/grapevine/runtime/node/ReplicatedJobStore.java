@@ -76,7 +76,7 @@ final class ReplicatedJobStore implements JobStore {
         return new JobCore.Context(
                 origins,
                 node.views().members()::hasLeft,
-                node.views().currentFilling().isReady(),
+                node.views().filling().get().isReady(),
                 node.status().isLeaving(),
                 node.storage().isStoring(),
                 node.config().expectedMembers() > 0 && !quorum.isMajority(origins.size(), origins.size()),
@@ -90,8 +90,8 @@ final class ReplicatedJobStore implements JobStore {
         return Flux.merge(
                 view.versions(inStep),
                 views.members().views(inStep),
-                views.filling(inStep),
-                views.joinStates(inStep),
+                views.filling().changes(inStep),
+                views.joinState().changes(inStep),
                 views.quorum().absences(inStep));
     }
 

@@ -46,7 +46,8 @@ class AntiEntropyPipelineTest {
         views.stores().setEntriesSource(store -> SortedTree.<Siblings>empty().with(KEY, Siblings.of(List.of(WRITE))));
         StoreView view = views.stores().of("s");
         List<Siblings> readWhenReady = new ArrayList<>();
-        views.filling(Schedulers.immediate())
+        views.filling()
+                .changes(Schedulers.immediate())
                 .filter(Filling::isReady)
                 .subscribe(ready -> readWhenReady.add(view.get(KEY)));
 

@@ -13,9 +13,9 @@ public class HealthTckTest extends ViewTck<NodeHealth> {
     public Publisher<NodeHealth> createPublisher(long elements) {
         NodeViews views = new NodeViews();
         return fed(
-                views.health(delivery),
+                views.health().changes(delivery),
                 elements,
-                n -> views.healthChanged(new NodeHealth((int) (n % NodeHealth.MAX_SCORE), false, List.of(), false)),
+                n -> views.health().set(new NodeHealth((int) (n % NodeHealth.MAX_SCORE), false, List.of(), false)),
                 views::complete);
     }
 }

@@ -11,11 +11,11 @@ public class JoinStateTckTest extends ViewTck<JoinState> {
     @Override
     public Publisher<JoinState> createPublisher(long elements) {
         NodeViews views = new NodeViews();
-        views.joinChanged(JoinState.SEEKING);
+        views.joinState().set(JoinState.SEEKING);
         return fed(
-                views.joinStates(delivery),
+                views.joinState().changes(delivery),
                 elements,
-                n -> views.joinChanged(n % 2 == 1 ? JoinState.JOINED : JoinState.ISOLATED),
+                n -> views.joinState().set(n % 2 == 1 ? JoinState.JOINED : JoinState.ISOLATED),
                 views::complete);
     }
 }

@@ -57,7 +57,7 @@ class MembershipPipelineTest {
         assertThat(events)
                 .containsExactly(
                         MembershipEvent.Type.JOINED, MembershipEvent.Type.SUSPECTED, MembershipEvent.Type.DIED);
-        assertThat(views.currentJoinState()).contains(JoinState.ISOLATED);
+        assertThat(views.joinState().find()).contains(JoinState.ISOLATED);
         assertThat(fixture.observed)
                 .containsExactly("memberChanged", "memberChanged", "memberChanged", "memberChanged", "joinChanged");
     }

@@ -11,13 +11,13 @@ class NodeViewsTest {
 
     @Test
     void aSlowWatcherOfTheJoinStateIsToldTheLatestOnly() {
-        views.joinChanged(JoinState.SEEKING);
-        StepVerifier.create(views.joinStates(Schedulers.immediate()), 1)
+        views.joinState().set(JoinState.SEEKING);
+        StepVerifier.create(views.joinState().changes(Schedulers.immediate()), 1)
                 .expectNext(JoinState.SEEKING)
-                .then(() -> views.joinChanged(JoinState.JOINED))
-                .then(() -> views.joinChanged(JoinState.ISOLATED))
-                .then(() -> views.joinChanged(JoinState.JOINED))
-                .then(() -> views.joinChanged(JoinState.ALONE))
+                .then(() -> views.joinState().set(JoinState.JOINED))
+                .then(() -> views.joinState().set(JoinState.ISOLATED))
+                .then(() -> views.joinState().set(JoinState.JOINED))
+                .then(() -> views.joinState().set(JoinState.ALONE))
                 .thenRequest(9)
                 .expectNext(JoinState.ALONE)
                 .then(views::complete)

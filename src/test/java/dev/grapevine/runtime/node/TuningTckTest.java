@@ -17,8 +17,9 @@ public class TuningTckTest extends ViewTck<Tuning> {
     @Override
     public Publisher<Tuning> createPublisher(long elements) {
         NodeViews views = new NodeViews();
-        views.tuned(tuning(0));
-        return fed(views.tuning(delivery), elements, n -> views.tuned(tuning(n)), views::complete);
+        views.tuning().set(tuning(0));
+        return fed(
+                views.tuning().changes(delivery), elements, n -> views.tuning().set(tuning(n)), views::complete);
     }
 
     private static Tuning tuning(long members) {
