@@ -9,55 +9,112 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Input;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A replicated presence in which members list what they would otherwise announce over their links, since most have none
- * to each other in partial-view mode. A key consists of the member's id and epoch, and one encoded item.
+ * A replicated presence in which each member lists items, with or without counts. Its entries end with the member. A
+ * key consists of the index's prefix, the member's id and epoch, and one encoded item.
  */
-final class PresenceIndex<T> {
+public final class PresenceIndex<T> {
 
     private static final int PRESENCE_TYPE = 6;
-    private static final Bytes ENTRY = new TypedValue(PRESENCE_TYPE, true, TypedValue.FOR_EVER, Bytes.EMPTY).toBytes();
-    private static final int ORIGIN_BYTES = 3 * Long.BYTES;
+    private static final int HEADER_BYTES = 2;
 
     record Change(Origin member, Bytes item, boolean isAdded) {}
 
     final String store;
+    private final Bytes prefix;
+    private final int itemOffset;
     private final Origin self;
     private final Function<T, Bytes> encoder;
-    private Set<T> written = Set.of();
+    private Map<T, Bytes> written = Map.of();
     private SortedTree<Siblings> known = SortedTree.empty();
 
     PresenceIndex(String name, Origin self, Function<T, Bytes> encoder) {
-        this.store = TypedValue.store(name);
+        this(TypedValue.store(name), Bytes.EMPTY, self, encoder);
+    }
+
+    /** Creates an index that shares its store with those of other prefixes. */
+    public PresenceIndex(String store, Bytes prefix, Origin self, Function<T, Bytes> encoder) {
+        this.store = store;
+        this.prefix = prefix;
+        this.itemOffset = prefix.length() + 3 * Long.BYTES;
         this.self = self;
         this.encoder = encoder;
     }
 
     /** Writes the changes of this member's items. */
     void publish(Set<T> items, BiConsumer<String, List<Input.Write>> writer) {
-        if (!items.equals(written)) {
-            List<Input.Write> writes = new ArrayList<>();
-            items.stream().filter(item -> !written.contains(item)).forEach(item -> writes.add(write(item, true)));
-            written.stream().filter(item -> !items.contains(item)).forEach(item -> writes.add(write(item, false)));
-            written = new LinkedHashSet<>(items);
+        if (!items.equals(written.keySet())) {
+            Map<T, Bytes> next = new LinkedHashMap<>();
+            items.forEach(item -> next.put(item, Bytes.EMPTY));
+            List<Input.Write> writes = Stream.concat(puts(next), removals(next)).toList();
+            written = next;
             writer.accept(store, writes);
         }
     }
 
-    private Input.Write write(T item, boolean isAdded) {
+    /** Writes the changes of this member's counts. Must not be called within a step. */
+    public void publish(Map<T, Long> counts, Consumer<Input.Writes> commands) {
+        Map<T, Bytes> next = new LinkedHashMap<>();
+        counts.forEach((item, count) -> next.put(
+                item, Bytes.wrap(ByteBuffer.allocate(Long.BYTES).putLong(count).array())));
+        List<Input.Write> writes = Stream.concat(removals(next), puts(next)).toList();
+        written = next;
+        if (!writes.isEmpty()) {
+            commands.accept(new Input.Writes(store, writes));
+        }
+    }
+
+    private Stream<Input.Write> puts(Map<T, Bytes> next) {
+        return next.entrySet().stream()
+                .filter(entry -> !Objects.equals(entry.getValue(), written.get(entry.getKey())))
+                .map(entry -> write(
+                        entry.getKey(),
+                        new TypedValue(PRESENCE_TYPE, true, TypedValue.FOR_EVER, entry.getValue()).toBytes()));
+    }
+
+    private Stream<Input.Write> removals(Map<T, Bytes> next) {
+        return written.keySet().stream().filter(item -> !next.containsKey(item)).map(item -> write(item, null));
+    }
+
+    private Input.Write write(T item, @Nullable Bytes value) {
         Bytes encoded = encoder.apply(item);
-        ByteBuffer key = ByteBuffer.allocate(ORIGIN_BYTES + encoded.length())
+        ByteBuffer key = ByteBuffer.allocate(itemOffset + encoded.length())
+                .put(prefix.asByteBuffer())
                 .putLong(self.id().high())
                 .putLong(self.id().low())
                 .putLong(self.epoch())
                 .put(encoded.asByteBuffer());
-        return new Input.Write(store, Bytes.wrap(key.array()), isAdded ? ENTRY : null);
+        return new Input.Write(store, Bytes.wrap(key.array()), value);
+    }
+
+    private boolean hasItem(Bytes key) {
+        return key.length() > itemOffset && key.startsWith(prefix);
+    }
+
+    /** Returns the sums of the present members' counts, by the item's text. */
+    public Map<String, Long> sums(SortedTree<Siblings> entries) {
+        Map<String, Long> sums = new TreeMap<>();
+        entries.iterator(null).forEachRemaining(entry -> {
+            Bytes key = entry.getKey();
+            Bytes value = entry.getValue().winner().value();
+            if (hasItem(key) && value.length() == HEADER_BYTES + Long.BYTES) {
+                String item = key.slice(itemOffset, key.length() - itemOffset).utf8();
+                sums.merge(item, value.asByteBuffer().position(HEADER_BYTES).getLong(), Long::sum);
+            }
+        });
+        return sums;
     }
 
     /** Returns how the entries differ from those of the last call. */
@@ -69,10 +126,10 @@ final class PresenceIndex<T> {
         List<Change> changes = new ArrayList<>();
         entries.changesSince(known).forEachRemaining(change -> {
             Bytes key = change.key();
-            if (key.length() > ORIGIN_BYTES && (change.before() == null || change.after() == null)) {
-                ByteBuffer in = key.asByteBuffer();
+            if (hasItem(key) && (change.before() == null || change.after() == null)) {
+                ByteBuffer in = key.asByteBuffer().position(prefix.length());
                 Origin member = new Origin(new MemberId(in.getLong(), in.getLong()), in.getLong());
-                changes.add(new Change(member, key.slice(ORIGIN_BYTES, in.remaining()), change.after() != null));
+                changes.add(new Change(member, key.slice(itemOffset, in.remaining()), change.after() != null));
             }
         });
         known = entries;

@@ -1,10 +1,13 @@
 package dev.grapevine.runtime.node;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.PresenceIndex;
 import dev.grapevine.protocol.jobs.JobFormat;
 import dev.grapevine.protocol.step.Input.Confirm.What;
 import dev.grapevine.replicated.NotConfirmedException;
+import dev.grapevine.runtime.store.StoreView;
 import dev.grapevine.storage.StorageException;
 import java.time.Duration;
 import java.util.List;
@@ -12,8 +15,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
 import reactor.util.retry.Retry;
 
 /**
@@ -22,8 +27,8 @@ import reactor.util.retry.Retry;
  */
 final class DiskConfirmer {
 
-    private static final int REQUESTS = 1;
-    private static final int ANSWERS = 2;
+    private static final Bytes REQUESTS = Bytes.wrap(new byte[] {1});
+    private static final Bytes ANSWERS = Bytes.wrap(new byte[] {2});
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final Duration RETRY = Duration.ofSeconds(1);
@@ -31,8 +36,9 @@ final class DiskConfirmer {
     private final NodeComponents node;
     private final Origin self;
     private final Scheduler eventLoop;
-    private final MemberCounts requests;
-    private final MemberCounts answers;
+    private final StoreView workers;
+    private final PresenceIndex<String> requests;
+    private final PresenceIndex<String> answers;
 
     private long lastRequest;
 
@@ -46,8 +52,9 @@ final class DiskConfirmer {
         this.node = node;
         this.self = self;
         this.eventLoop = eventLoop;
-        this.requests = new MemberCounts(REQUESTS, self, node);
-        this.answers = new MemberCounts(ANSWERS, self, node);
+        this.workers = node.views().stores().of(JobFormat.WORKERS);
+        this.requests = new PresenceIndex<>(JobFormat.WORKERS, REQUESTS, self, Bytes::utf8);
+        this.answers = new PresenceIndex<>(JobFormat.WORKERS, ANSWERS, self, Bytes::utf8);
     }
 
     /** Follows the requests and answers until the node stops. */
@@ -56,9 +63,13 @@ final class DiskConfirmer {
             return Mono.empty();
         }
         return Mono.when(
-                answers.sums().doOnNext(this::answered),
-                requests.sums().skipWhile(Map::isEmpty).switchMap(open -> logged().doOnSuccess(
-                                done -> answers.publish(signed(open)))));
+                sums(answers).doOnNext(this::answered),
+                sums(requests).skipWhile(Map::isEmpty).switchMap(open -> logged().doOnSuccess(
+                                done -> answers.publish(signed(open), node.commands()::accept))));
+    }
+
+    private Flux<Map<String, Long>> sums(PresenceIndex<String> index) {
+        return workers.versions(Schedulers.immediate()).map(index::sums).distinctUntilChanged();
     }
 
     private Map<String, Long> signed(Map<String, Long> open) {
@@ -94,9 +105,9 @@ final class DiskConfirmer {
         return holders().flatMap(holders -> Mono.delay(Duration.ZERO, eventLoop) // leaves the current step
                 .doOnNext(due -> {
                     awaited = request;
-                    requests.publish(Map.of(request, 1L));
+                    requests.publish(Map.of(request, 1L), node.commands()::accept);
                 })
-                .thenMany(answers.sums().take(holders.isEmpty() ? Duration.ZERO : TIMEOUT, eventLoop))
+                .thenMany(sums(answers).take(holders.isEmpty() ? Duration.ZERO : TIMEOUT, eventLoop))
                 .any(given -> holders.stream().anyMatch(holder -> given.containsKey(request + holder.origin())))
                 .flatMap(isStored -> {
                     isRefusing = !isStored && awaited != null;

@@ -1,9 +1,11 @@
 package dev.grapevine.runtime.node;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.PresenceIndex;
 import dev.grapevine.protocol.jobs.JobCore;
 import dev.grapevine.protocol.jobs.JobFormat;
 import dev.grapevine.protocol.step.Input;
@@ -40,11 +42,15 @@ final class ReplicatedJobStore implements JobStore {
     /** How long the following agreements then do so from their start. */
     private static final long IMPATIENT_NANOS = 5_000_000_000L;
 
+    /** The prefix of the counts of running jobs. {@link DiskConfirmer} uses the next two. */
+    private static final Bytes RUNNING = Bytes.wrap(new byte[] {0});
+
     private final NodeComponents node;
     private final Scheduler eventLoop;
     private final StoreView view;
     private final DiskConfirmer disks;
-    private final MemberCounts running;
+    private final StoreView workers;
+    private final PresenceIndex<String> running;
 
     private List<Member> members = List.of();
     private Set<Origin> origins = Set.of();
@@ -56,7 +62,8 @@ final class ReplicatedJobStore implements JobStore {
         this.impatientUntil = now();
         this.view = node.views().stores().of(JobFormat.STORE);
         this.disks = new DiskConfirmer(node, self, eventLoop);
-        this.running = new MemberCounts(0, self, node);
+        this.workers = node.views().stores().of(JobFormat.WORKERS);
+        this.running = new PresenceIndex<>(JobFormat.WORKERS, RUNNING, self, Bytes::utf8);
     }
 
     @Override
@@ -129,12 +136,12 @@ final class ReplicatedJobStore implements JobStore {
 
     @Override
     public void publishRunning(Map<String, Long> counts) {
-        running.publish(counts);
+        running.publish(counts, node.commands()::accept);
     }
 
     @Override
     public Flux<Map<String, Long>> running() {
-        return running.sums();
+        return workers.versions(Schedulers.immediate()).map(running::sums).distinctUntilChanged();
     }
 
     @Override
