@@ -56,9 +56,9 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
     @Override
     public Mono<Void> add(long amount) {
         return Mono.defer(() -> {
-            totals.checkStoreLimit();
-            return totals.decide(
-                    2 * CounterLayout.PART_BYTES, false, entries -> totals.withinBudget(entries, add(entries, amount)));
+            totals.writer().checkStoreLimit();
+            return totals.writer().decide(2 * CounterLayout.PART_BYTES, false, entries -> totals.writer()
+                    .withinBudget(entries, add(entries, amount)));
         });
     }
 
@@ -74,7 +74,8 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
         if (!own.isEmpty() && !own.equals(List.of(part))) {
             Math.addExact(sum(entries), amount); // fails if the counter itself would overflow
         }
-        return List.of(totals.write(CounterLayout.key(part.id()), CounterLayout.encode(List.of(part.plus(amount)))));
+        return List.of(
+                totals.writer().write(CounterLayout.key(part.id()), CounterLayout.encode(List.of(part.plus(amount)))));
     }
 
     /** Returns this node's parts. There are several only if one of them would have overflowed. */
@@ -101,15 +102,16 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
     public Mono<Void> reset() {
         return Mono.defer(() -> {
             long length = (long) CounterLayout.PART_BYTES
-                    * totals.counter(totals.entries()).uncovered().size();
-            return totals.decide((int) Math.min(length, totals.maxEntryBytes()), true, this::reset);
+                    * counter(totals.entries()).uncovered().size();
+            return totals.writer().decide((int) Math.min(length, totals.writer().maxEntryBytes()), true, this::reset);
         });
     }
 
     private List<Input.Write> reset(SortedTree<Siblings> entries) {
-        return CounterResetPlanner.plan(totals.counter(entries), totals.maxEntryBytes(), totals.wallMillis()).stream()
-                .map(floors ->
-                        totals.write(CounterLayout.FLOORS, floors.value()).superseding(floors.superseded()))
+        return CounterResetPlanner.plan(counter(entries), totals.writer().maxEntryBytes(), totals.wallMillis()).stream()
+                .map(floors -> totals.writer()
+                        .write(CounterLayout.FLOORS, floors.value())
+                        .superseding(floors.superseded()))
                 .toList();
     }
 
@@ -132,7 +134,7 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
     }
 
     private long sum(SortedTree<Siblings> entries) {
-        CounterState state = totals.counter(entries);
+        CounterState state = counter(entries);
         if (state.hasInvalidEntries()) {
             totals.decoder()
                     .reportFailure(
@@ -145,5 +147,10 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
         } catch (ArithmeticException e) {
             throw new ArithmeticException("Counter '" + name() + "' overflowed the range of a long");
         }
+    }
+
+    /** Reads a recent version of the store as a counter. */
+    private CounterState counter(SortedTree<Siblings> version) {
+        return totals.store().view().counter().at(version);
     }
 }

@@ -109,8 +109,8 @@ public final class KeyedCountersView<K> extends TypedView implements KeyedCounte
     public Mono<Long> add(K key, long amount) {
         return Mono.defer(() -> {
             Bytes prefix = prefix(key);
-            map.checkStoreLimit();
-            return map.decideAndGet(null, prefix.length(), (entries, result) -> {
+            map.writer().checkStoreLimit();
+            return map.writer().decideAndGet(null, prefix.length(), (entries, result) -> {
                 long now = map.wallMillis();
                 long writer = CounterView.writerId(self.get());
                 Counter counter = read(entries, prefix, now);
@@ -123,7 +123,7 @@ public final class KeyedCountersView<K> extends TypedView implements KeyedCounte
                 // The total may wrap: only its distance from the floor counts.
                 Part after = new Part(before.end, before.additions + 1, before.total + amount);
                 result.accept(Math.addExact(counter.value(), amount));
-                return map.withinBudget(entries, List.of(write(prefix, writer, false, after, now)));
+                return map.writer().withinBudget(entries, List.of(write(prefix, writer, false, after, now)));
             });
         });
     }
@@ -132,7 +132,7 @@ public final class KeyedCountersView<K> extends TypedView implements KeyedCounte
     public Mono<Void> reset(K key) {
         return Mono.defer(() -> {
             Bytes prefix = prefix(key);
-            return map.decide(prefix.length(), true, entries -> {
+            return map.writer().decide(prefix.length(), true, entries -> {
                 long now = map.wallMillis();
                 Counter counter = read(entries, prefix, now);
                 List<Input.Write> floors = new ArrayList<>();
@@ -201,8 +201,10 @@ public final class KeyedCountersView<K> extends TypedView implements KeyedCounte
                 .put((byte) (isFloor ? 1 : 0));
         // A floor outlives its part, or a member whose clock is behind would see the reset undone.
         long timeToLive = Math.min(TypedValue.LONGEST, part.end - now + (isFloor ? windowMillis : 0));
-        return map.write(
-                Bytes.wrap(key.array()), new TypedCodec<>(StoreType.KEYED_COUNTERS, timeToLive, CODEC).encode(part));
+        return map.writer()
+                .write(
+                        Bytes.wrap(key.array()),
+                        new TypedCodec<>(StoreType.KEYED_COUNTERS, timeToLive, CODEC).encode(part));
     }
 
     private Counter read(SortedTree<Siblings> entries, Bytes prefix, long now) {

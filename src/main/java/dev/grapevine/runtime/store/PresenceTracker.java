@@ -57,7 +57,7 @@ public final class PresenceTracker {
                     });
                     flush(map);
                 })
-                .publishOn(map.delivery())
+                .publishOn(map.store().delivery())
                 .onErrorComplete(RejectedExecutionException.class);
     }
 
@@ -92,7 +92,7 @@ public final class PresenceTracker {
         }
         if (!tracked.dirty.isEmpty()) {
             tracked.isBatchInFlight = true;
-            Mono<Void> batch = Mono.defer(() -> map.maintain(entries -> nextBatch(map, tracked, entries)))
+            Mono<Void> batch = Mono.defer(() -> map.writer().maintain(entries -> nextBatch(map, tracked, entries)))
                     .doOnSuccess(none -> onBatchWritten(map, tracked));
             batches.emitNext(batch, Sinks.EmitFailureHandler.FAIL_FAST);
         } else if (tracked.registrations.isEmpty()) {
@@ -121,11 +121,11 @@ public final class PresenceTracker {
             keys.remove();
             TreeMap<Long, Registration> registrations = tracked.registrations.get(key);
             Input.Write write = registrations == null
-                    ? map.write(key, null)
+                    ? map.writer().write(key, null)
                     : registrations.lastEntry().getValue().entry;
             Siblings siblings = entries.get(key);
             if (siblings == null || !Objects.equals(siblings.winner().value(), write.value())) {
-                writes.addAll(map.resolve(entries, write));
+                writes.addAll(map.writer().resolve(entries, write));
             }
         }
         return writes;
