@@ -7,7 +7,7 @@ import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.spring.restart.QueuePostProcessor;
 import dev.grapevine.spring.restart.RestartableGrapevine;
 import dev.grapevine.spring.support.LeaseConfigurer;
-import dev.grapevine.spring.support.Mocks;
+import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.PendingSends;
 import dev.grapevine.spring.support.TransactionTracker;
@@ -45,7 +45,7 @@ import org.springframework.core.env.Environment;
 @AutoConfiguration
 @Conditional(OnEnabled.class)
 @EnableConfigurationProperties({GrapevineProperties.class, GrapevineTlsProperties.class})
-@Import(TransactionTracker.class)
+@Import({TransactionTracker.class, ManagedNode.class})
 @ImportRuntimeHints(PropertyMetadata.class)
 public class GrapevineAutoConfiguration {
 
@@ -116,39 +116,39 @@ public class GrapevineAutoConfiguration {
     @Bean
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     GrapevineLifecycle grapevineTransportLifecycle(
-            Grapevine grapevine, GrapevineTlsProperties tls, ApplicationContext context) {
-        return GrapevineLifecycle.transport(grapevine)
+            ManagedNode node, GrapevineTlsProperties tls, ApplicationContext context) {
+        return GrapevineLifecycle.transport(node)
                 .blocking()
                 .checking(() -> {
                     // Mocks and simulated nodes open no port.
-                    if (!Mocks.isMock(grapevine) && !context.containsBean("grapevineSimulatedNode")) {
-                        TlsRequirement.check(grapevine, tls, context.getEnvironment());
+                    if (!node.isMock() && !context.containsBean("grapevineSimulatedNode")) {
+                        TlsRequirement.check(node.grapevine(), tls, context.getEnvironment());
                     }
                 })
-                .withoutStopping(grapevine);
+                .withoutStopping(node);
     }
 
     /** Stops the node at the end of shutdown. */
     @Bean
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     GrapevineLifecycle grapevineStopLifecycle(
-            Grapevine grapevine, ConfigurableApplicationContext context, ObjectProvider<PendingSends> pending) {
+            ManagedNode node, ConfigurableApplicationContext context, ObjectProvider<PendingSends> pending) {
         NodeStopper stopper =
-                new NodeStopper(grapevine, context, pending.stream().toList());
-        return GrapevineLifecycle.last(grapevine, stopper::stop).blocking();
+                new NodeStopper(node.grapevine(), context, pending.stream().toList());
+        return GrapevineLifecycle.last(node.step(grapevine -> stopper.stop())).blocking();
     }
 
     /** Joins the cluster late in startup and leaves it early in shutdown. */
     @Bean
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
-    GrapevineLifecycle grapevineMembershipLifecycle(Grapevine grapevine) {
-        return GrapevineLifecycle.membership(grapevine);
+    GrapevineLifecycle grapevineMembershipLifecycle(ManagedNode node) {
+        return GrapevineLifecycle.membership(node);
     }
 
     /** Delays the application's readiness until the node has completed its initial sync. */
     @Bean
-    GrapevineReadiness grapevineReadiness(Grapevine grapevine, ConfigurableApplicationContext context) {
-        return new GrapevineReadiness(grapevine, context);
+    GrapevineReadiness grapevineReadiness(ManagedNode node, ConfigurableApplicationContext context) {
+        return new GrapevineReadiness(node, context);
     }
 
     /** Follows the eager beans, since a migration may itself depend on the node. */

@@ -2,6 +2,7 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.spring.support.DaemonPools;
+import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.OnEnabled;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +35,7 @@ import org.springframework.util.function.SingletonSupplier;
 @ConditionalOnBean(Grapevine.class)
 @ConditionalOnWebApplication
 @EnableConfigurationProperties(GrapevineHttpProperties.class)
-@Import(DaemonPools.class)
+@Import({DaemonPools.class, ManagedNode.class})
 class GrapevineHttpAutoConfiguration {
 
     private static final String ACTUATOR =
@@ -43,9 +44,9 @@ class GrapevineHttpAutoConfiguration {
     @Bean
     @Lazy(false)
     RequestGate grapevineRequestGate(
-            Grapevine grapevine, GrapevineHttpProperties properties, ApplicationContext context, DaemonPools pools) {
+            ManagedNode node, GrapevineHttpProperties properties, ApplicationContext context, DaemonPools pools) {
         return new RequestGate(
-                grapevine,
+                node,
                 properties,
                 ClassUtils.isPresent(ACTUATOR, context.getClassLoader()) ? Actuator.paths(context) : List.of(),
                 pools.scheduler("grapevine-http-", Runtime.getRuntime().availableProcessors()));

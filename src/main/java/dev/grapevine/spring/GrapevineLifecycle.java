@@ -2,11 +2,10 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.spring.restart.RestartableGrapevine;
-import dev.grapevine.spring.support.Mocks;
+import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,14 +75,18 @@ public final class GrapevineLifecycle implements SmartLifecycle {
      * @return the lifecycle
      */
     public static GrapevineLifecycle transport(Grapevine grapevine) {
-        Mono<Void> bind = step(grapevine, () -> {
-                    if (grapevine instanceof RestartableGrapevine node) {
-                        node.renew();
+        return transport(new ManagedNode(grapevine));
+    }
+
+    static GrapevineLifecycle transport(ManagedNode node) {
+        Mono<Void> bind = node.step(grapevine -> {
+                    if (grapevine instanceof RestartableGrapevine restartable) {
+                        restartable.renew();
                     }
                     return grapevine.bind();
                 })
                 .onErrorMap(failure -> new GrapevineBindException(Exceptions.unwrap(failure)));
-        return new GrapevineLifecycle("transport", TRANSPORT_PHASE, bind, step(grapevine, grapevine::stop));
+        return new GrapevineLifecycle("transport", TRANSPORT_PHASE, bind, node.step(Grapevine::stop));
     }
 
     /**
@@ -93,18 +96,22 @@ public final class GrapevineLifecycle implements SmartLifecycle {
      * @return the lifecycle
      */
     public static GrapevineLifecycle membership(Grapevine grapevine) {
+        return membership(new ManagedNode(grapevine));
+    }
+
+    static GrapevineLifecycle membership(ManagedNode node) {
         return new GrapevineLifecycle(
-                "membership", MEMBERSHIP_PHASE, step(grapevine, grapevine::join), step(grapevine, grapevine::leave));
+                "membership", MEMBERSHIP_PHASE, node.step(Grapevine::join), node.step(Grapevine::leave));
     }
 
     /** Creates the lifecycle that Spring stops after all others. */
-    static GrapevineLifecycle last(Grapevine grapevine, Supplier<Mono<Void>> stopping) {
-        return new GrapevineLifecycle("node", Integer.MIN_VALUE, Mono.empty(), step(grapevine, stopping));
+    static GrapevineLifecycle last(Mono<Void> stopping) {
+        return new GrapevineLifecycle("node", Integer.MIN_VALUE, Mono.empty(), stopping);
     }
 
     /** Only drains the node when it is stopped. */
-    GrapevineLifecycle withoutStopping(Grapevine grapevine) {
-        return new GrapevineLifecycle(name, phase, starting, step(grapevine, grapevine::drain), blocks);
+    GrapevineLifecycle withoutStopping(ManagedNode node) {
+        return new GrapevineLifecycle(name, phase, starting, node.step(Grapevine::drain), blocks);
     }
 
     /** Adds a check that runs after the start. If it throws, this lifecycle stops and startup fails. */
@@ -119,10 +126,6 @@ public final class GrapevineLifecycle implements SmartLifecycle {
      */
     GrapevineLifecycle blocking() {
         return new GrapevineLifecycle(name, phase, starting, stopping, true);
-    }
-
-    private static Mono<Void> step(Grapevine grapevine, Supplier<Mono<Void>> step) {
-        return Mono.defer(() -> Mocks.isMock(grapevine) ? Mono.empty() : step.get());
     }
 
     /**

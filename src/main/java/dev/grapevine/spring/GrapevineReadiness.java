@@ -1,7 +1,6 @@
 package dev.grapevine.spring;
 
-import dev.grapevine.Grapevine;
-import dev.grapevine.spring.support.Mocks;
+import dev.grapevine.spring.support.ManagedNode;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.ApplicationArguments;
@@ -26,11 +25,11 @@ final class GrapevineReadiness implements ApplicationRunner, Ordered {
 
     private static final Logger LOG = LoggerFactory.getLogger(GrapevineReadiness.class);
 
-    private final Grapevine grapevine;
+    private final ManagedNode node;
     private final ConfigurableApplicationContext context;
 
-    GrapevineReadiness(Grapevine grapevine, ConfigurableApplicationContext context) {
-        this.grapevine = grapevine;
+    GrapevineReadiness(ManagedNode node, ConfigurableApplicationContext context) {
+        this.node = node;
         this.context = context;
     }
 
@@ -46,7 +45,9 @@ final class GrapevineReadiness implements ApplicationRunner, Ordered {
      */
     @Override
     public void run(ApplicationArguments arguments) {
-        ready().onErrorMap(this::aborted).block();
+        node.step(grapevine -> grapevine.initialSync().isReady() ? Mono.empty() : grapevine.ready())
+                .onErrorMap(this::aborted)
+                .block();
     }
 
     /**
@@ -59,12 +60,5 @@ final class GrapevineReadiness implements ApplicationRunner, Ordered {
             return new AbandonedRunException(context).initCause(cause);
         }
         return new IllegalStateException("The Grapevine node stopped before it became ready", cause);
-    }
-
-    private Mono<Void> ready() {
-        if (Mocks.isMock(grapevine) || grapevine.initialSync().isReady()) {
-            return Mono.empty();
-        }
-        return grapevine.ready();
     }
 }

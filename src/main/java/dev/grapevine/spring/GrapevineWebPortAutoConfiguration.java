@@ -2,7 +2,7 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.protocol.step.JoinState;
-import dev.grapevine.spring.support.Mocks;
+import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
 import java.util.Map;
@@ -18,6 +18,7 @@ import org.springframework.boot.web.server.context.WebServerApplicationContext;
 import org.springframework.boot.web.server.context.WebServerInitializedEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import reactor.core.publisher.Mono;
@@ -31,6 +32,7 @@ import reactor.core.publisher.Mono;
 @ConditionalOnClass(name = "org.springframework.boot.web.server.context.WebServerInitializedEvent")
 @ConditionalOnBean(Grapevine.class)
 @ConditionalOnWebApplication
+@Import(ManagedNode.class)
 public class GrapevineWebPortAutoConfiguration {
 
     /** The metadata key. A value set by the application takes precedence. */
@@ -44,24 +46,25 @@ public class GrapevineWebPortAutoConfiguration {
     public GrapevineWebPortAutoConfiguration() {}
 
     @Bean
-    PortListener grapevineWebPort(Grapevine grapevine) {
-        return new PortListener(grapevine);
+    PortListener grapevineWebPort(ManagedNode node) {
+        return new PortListener(node);
     }
 
     /** Adds the metadata entry before other listeners run: the {@link RequestGate} needs it to serve their requests. */
     @Order(Ordered.HIGHEST_PRECEDENCE)
     static final class PortListener implements ApplicationListener<WebServerInitializedEvent> {
-        private final Grapevine grapevine;
+        private final ManagedNode node;
 
-        PortListener(Grapevine grapevine) {
-            this.grapevine = grapevine;
+        PortListener(ManagedNode node) {
+            this.node = node;
         }
 
         @Override
         public void onApplicationEvent(WebServerInitializedEvent event) {
+            Grapevine grapevine = node.grapevine();
             boolean own = !WebServerApplicationContext.hasServerNamespace(event.getApplicationContext(), "management");
             // An update may have joined the node already.
-            if (own && !Mocks.isMock(grapevine) && !NOT_RUNNING.contains(grapevine.currentState())) {
+            if (own && !node.isMock() && !NOT_RUNNING.contains(grapevine.currentState())) {
                 announce(grapevine, event.getWebServer().getPort());
             }
         }

@@ -3,6 +3,7 @@ package dev.grapevine.spring;
 import dev.grapevine.Grapevine;
 import dev.grapevine.runtime.support.StopHook;
 import dev.grapevine.spring.restart.RestartableGrapevine;
+import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.PendingSends;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -41,6 +42,9 @@ record NodeStopper(Grapevine grapevine, ConfigurableApplicationContext context, 
     }
 
     private static boolean isAutoConfigured(String name, DefaultListableBeanFactory beans) {
+        if (beans.getSingleton(name) instanceof ManagedNode) { // imported, so it has no factory method
+            return true;
+        }
         Method factory = beans.containsBeanDefinition(name)
                         && beans.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition
                 ? definition.getResolvedFactoryMethod()

@@ -2,7 +2,7 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.protocol.step.JoinState;
-import dev.grapevine.spring.support.Mocks;
+import dev.grapevine.spring.support.ManagedNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,9 +30,9 @@ final class RequestGate {
     private final List<String> excluded;
     private final Scheduler threads;
 
-    RequestGate(Grapevine grapevine, GrapevineHttpProperties properties, List<String> endpoints, Scheduler threads) {
-        this.grapevine = grapevine;
-        this.isEnabled = properties.awaitSync() && !Mocks.isMock(grapevine);
+    RequestGate(ManagedNode node, GrapevineHttpProperties properties, List<String> endpoints, Scheduler threads) {
+        this.grapevine = node.grapevine();
+        this.isEnabled = properties.awaitSync() && !node.isMock();
         this.timeout = properties.syncTimeout();
         this.excluded = new ArrayList<>(endpoints);
         this.excluded.addAll(properties.excludedPaths());

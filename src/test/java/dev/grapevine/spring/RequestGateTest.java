@@ -3,6 +3,7 @@ package dev.grapevine.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.protocol.step.Filling;
+import dev.grapevine.spring.support.ManagedNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -23,8 +24,8 @@ class RequestGateTest {
     private final FakeGrapevine node = new FakeGrapevine();
     private final Sinks.Empty<Void> ready = Sinks.empty();
     private final Semaphore permits = new Semaphore(1);
-    private final RequestGate gate =
-            new RequestGate(node, new GrapevineHttpProperties(true, TIMEOUT, List.of()), List.of(), time);
+    private final RequestGate gate = new RequestGate(
+            new ManagedNode(node), new GrapevineHttpProperties(true, TIMEOUT, List.of()), List.of(), time);
 
     RequestGateTest() {
         node.filling = new Filling(Filling.Stage.FILLING, List.of("carts"), 5, 9);

@@ -5,7 +5,7 @@ import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.support.DaemonPools;
-import dev.grapevine.spring.support.Mocks;
+import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.PendingSends;
 import dev.grapevine.spring.support.TransactionTracker;
@@ -50,7 +50,7 @@ import reactor.core.scheduler.Scheduler;
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
 @Conditional(OnEnabled.class)
 @ConditionalOnBean(Grapevine.class)
-@Import({TransactionTracker.class, DaemonPools.class})
+@Import({TransactionTracker.class, DaemonPools.class, ManagedNode.class})
 public class GrapevineCacheAutoConfiguration {
 
     /** An eviction that waits for a hanging load occupies one thread. */
@@ -92,9 +92,9 @@ public class GrapevineCacheAutoConfiguration {
     @Bean
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     @Order(Ordered.HIGHEST_PRECEDENCE + 1)
-    ApplicationRunner grapevineCachesReadiness(Grapevine grapevine, SharedCaches caches) {
+    ApplicationRunner grapevineCachesReadiness(ManagedNode node, SharedCaches caches) {
         return arguments -> {
-            if (!Mocks.isMock(grapevine) && grapevine.initialSync().isReady()) {
+            if (!node.isMock() && node.grapevine().initialSync().isReady()) {
                 caches.ready().block();
             }
         };

@@ -10,7 +10,7 @@ import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.event.EventCounts.Outcome;
-import dev.grapevine.spring.support.Mocks;
+import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Envelope;
 import dev.grapevine.topic.Gap;
@@ -74,6 +74,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     private record Call(Thread thread, Acknowledgeable<?> item) {}
 
     private final Grapevine grapevine;
+    private final boolean isMock;
     private final String name;
     private final Scheduler threads;
     private final boolean echo;
@@ -100,14 +101,15 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
      * @param echo whether this instance receives its own events
      */
     EventTopic(
-            Grapevine grapevine,
+            ManagedNode node,
             String name,
             Scheduler threads,
             boolean echo,
             Reader reader,
             GrapevineTracing tracing,
             SharedCaches caches) {
-        this.grapevine = grapevine;
+        this.grapevine = node.grapevine();
+        this.isMock = node.isMock();
         this.name = name;
         this.threads = threads;
         this.echo = echo;
@@ -167,7 +169,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
 
     @Override
     public void start() {
-        if (reader == UNUSED || Mocks.isMock(grapevine)) {
+        if (reader == UNUSED || isMock) {
             return;
         }
 

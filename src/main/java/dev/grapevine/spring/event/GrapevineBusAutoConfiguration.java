@@ -5,6 +5,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
+import dev.grapevine.spring.support.ManagedNode;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
@@ -48,13 +49,13 @@ public class GrapevineBusAutoConfiguration {
     /** Connects the bus to the node. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnBean(Grapevine.class)
-    @Import(EventSupport.class)
+    @Import({EventSupport.class, ManagedNode.class})
     static class Connected {
 
         /** Uses one topic per destination, as a broker would. */
         @Bean
         EventTopic grapevineBusTopic(
-                Grapevine grapevine,
+                ManagedNode node,
                 BusProperties properties,
                 ObjectProvider<BusConsumer> bus,
                 @Qualifier("busJsonConverter") ObjectProvider<MessageConverter> converter,
@@ -62,13 +63,13 @@ public class GrapevineBusAutoConfiguration {
                 ObjectProvider<GrapevineTracing> tracing,
                 ObjectProvider<SharedCaches> caches) {
             return new EventTopic(
-                    grapevine,
+                    node,
                     properties.getDestination(),
                     threads,
                     true,
                     (event, origin) -> read(event, converter.getObject(), bus.getObject()),
                     tracing.getIfAvailable(() -> GrapevineTracing.NONE),
-                    caches.getIfUnique(() -> new SharedCaches(grapevine, threads)));
+                    caches.getIfUnique(() -> new SharedCaches(node.grapevine(), threads)));
         }
 
         private static @Nullable Runnable read(EventFrame event, MessageConverter converter, BusConsumer bus) {

@@ -6,6 +6,7 @@ import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.GrapevineJsonAutoConfiguration;
+import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.TransactionTracker;
 import java.util.stream.Stream;
@@ -24,7 +25,7 @@ import reactor.core.scheduler.Scheduler;
 @AutoConfiguration(after = {GrapevineAutoConfiguration.class, GrapevineJsonAutoConfiguration.class})
 @Conditional(OnEnabled.class)
 @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
-@Import({SharedTypeScan.class, EventSupport.class, TransactionTracker.class})
+@Import({SharedTypeScan.class, EventSupport.class, TransactionTracker.class, ManagedNode.class})
 public class GrapevineEventsAutoConfiguration {
 
     static final String TOPIC = "spring.events";
@@ -48,20 +49,20 @@ public class GrapevineEventsAutoConfiguration {
     /** Receives the events of other instances. */
     @Bean
     EventTopic grapevineEventTopic(
-            Grapevine grapevine,
+            ManagedNode node,
             SharedTypes types,
             ApplicationContext context,
             @Qualifier(EventSupport.SCHEDULER) Scheduler threads,
             ObjectProvider<GrapevineTracing> tracing,
             ObjectProvider<SharedCaches> caches) {
         return new EventTopic(
-                grapevine,
+                node,
                 TOPIC,
                 threads,
                 false,
                 SharedEvents.reader(types, context),
                 tracing.getIfAvailable(() -> GrapevineTracing.NONE),
-                caches.getIfUnique(() -> new SharedCaches(grapevine, threads)));
+                caches.getIfUnique(() -> new SharedCaches(node.grapevine(), threads)));
     }
 
     /** Sends the events that are published locally. */

@@ -12,7 +12,7 @@ import dev.grapevine.spring.GrapevineJsonAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.GrapevineProperties;
 import dev.grapevine.spring.support.LeaseConfigurer;
-import dev.grapevine.spring.support.Mocks;
+import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.PropertyText;
 import dev.grapevine.spring.support.ScheduledTasks;
@@ -34,6 +34,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import reactor.core.publisher.Mono;
@@ -45,6 +46,7 @@ import reactor.core.publisher.Mono;
 @AutoConfiguration(after = {GrapevineAutoConfiguration.class, GrapevineJsonAutoConfiguration.class})
 @Conditional(OnEnabled.class)
 @ConditionalOnBean({Grapevine.class, GrapevineProperties.class})
+@Import(ManagedNode.class)
 public class GrapevineHandlersAutoConfiguration {
 
     private static final String LEASE_RULE = "grapevine.leases.rule";
@@ -57,13 +59,14 @@ public class GrapevineHandlersAutoConfiguration {
     @Lazy
     @ConditionalOnMissingBean
     @Nullable Leases grapevineLeases(
-            Grapevine grapevine,
+            ManagedNode node,
             GrapevineProperties properties,
             ObjectProvider<GrapevineConnectionDetails> connection,
             ConfigurableApplicationContext context) {
-        if (Mocks.isMock(grapevine)) {
+        if (node.isMock()) {
             return null;
         }
+        Grapevine grapevine = node.grapevine();
         String rule = PropertyText.text(context.getEnvironment().getProperty(LEASE_RULE))
                 .toLowerCase(Locale.ROOT);
         if (!rule.matches("majority|all|")) {
@@ -116,15 +119,15 @@ public class GrapevineHandlersAutoConfiguration {
     @Bean
     HandlerLifecycle grapevineHandlerLifecycle(
             ConfigurableApplicationContext context,
-            Grapevine grapevine,
+            ManagedNode node,
             GrapevineProperties properties,
             ScheduledTasks tasks,
             ObjectProvider<GrapevineJson> json,
             ObjectProvider<Waiter> waiter) {
         return new HandlerLifecycle(
                 context,
-                grapevine,
-                new HandlerScanner(context, grapevine, json.getIfAvailable()),
+                node,
+                new HandlerScanner(context, node.grapevine(), json.getIfAvailable()),
                 tasks,
                 waiter.getIfAvailable(() -> step -> step.blockOptional()),
                 drainTimeout(properties, context.getEnvironment()));

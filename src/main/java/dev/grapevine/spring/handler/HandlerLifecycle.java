@@ -4,7 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.request.Serving;
 import dev.grapevine.runtime.support.StopHook;
 import dev.grapevine.spring.handler.HandlerScanner.Handler;
-import dev.grapevine.spring.support.Mocks;
+import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.ScheduledTasks;
 import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
@@ -34,6 +34,7 @@ final class HandlerLifecycle
 
     private final ConfigurableApplicationContext context;
     private final Grapevine grapevine;
+    private final boolean isMock;
     private final HandlerScanner scanner;
     private final ScheduledTasks tasks;
     private final Waiter waiter;
@@ -47,13 +48,14 @@ final class HandlerLifecycle
 
     HandlerLifecycle(
             ConfigurableApplicationContext context,
-            Grapevine grapevine,
+            ManagedNode node,
             HandlerScanner scanner,
             ScheduledTasks tasks,
             Waiter waiter,
             Duration drainTimeout) {
         this.context = context;
-        this.grapevine = grapevine;
+        this.grapevine = node.grapevine();
+        this.isMock = node.isMock();
         this.scanner = scanner;
         this.tasks = tasks;
         this.waiter = waiter;
@@ -73,7 +75,7 @@ final class HandlerLifecycle
 
     /** Subscribes the listeners for dead letters. Their streams complete when the node stops. */
     void listen() {
-        if (!Mocks.isMock(grapevine)) {
+        if (!isMock) {
             listening = listeners.stream().map(DeadJobListener::subscribe).toList();
         }
     }
@@ -95,7 +97,7 @@ final class HandlerLifecycle
     }
 
     private void register() {
-        if (running && !Mocks.isMock(grapevine)) {
+        if (running && !isMock) {
             registerHandlers();
             tasks.start();
         }

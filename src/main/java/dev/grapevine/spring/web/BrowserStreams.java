@@ -4,7 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.replicated.ReplicatedMap;
-import dev.grapevine.spring.support.Mocks;
+import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.topic.Topic;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,6 +43,7 @@ public final class BrowserStreams {
     private static final int MAX_KEY_FUNCTIONS = 8;
 
     private final Grapevine grapevine;
+    private final boolean isMock;
     private final GrapevineStreamsProperties settings;
     private final Scheduler scheduler;
     private final StreamCounts counts;
@@ -66,8 +67,14 @@ public final class BrowserStreams {
             GrapevineStreamsProperties settings,
             Scheduler scheduler,
             @Nullable Codec<Object> json) {
+        this(new ManagedNode(grapevine), settings, scheduler, json);
+    }
+
+    BrowserStreams(
+            ManagedNode node, GrapevineStreamsProperties settings, Scheduler scheduler, @Nullable Codec<Object> json) {
         this.formatter = new EventFormatter(settings.retry(), json);
-        this.grapevine = grapevine;
+        this.grapevine = node.grapevine();
+        this.isMock = node.isMock();
         this.settings = settings;
         this.scheduler = scheduler;
         this.counts = new StreamCounts(() -> scheduler.now(TimeUnit.MILLISECONDS));
@@ -113,7 +120,7 @@ public final class BrowserStreams {
     }
 
     private void declare(FeedRegistry.Source<?> source) {
-        if (Mocks.isMock(grapevine) || Objects.isNull(source.topic().codec())) { // a mocked topic has no codec
+        if (isMock || Objects.isNull(source.topic().codec())) { // a mocked topic has no codec
             return;
         }
         FeedRegistry.Key key = source.key();
@@ -196,7 +203,7 @@ public final class BrowserStreams {
 
     /** Serves clients from the node's initial sync until it leaves. Spring Boot calls this. */
     public synchronized void start() {
-        if (!running.isDisposed() || Mocks.isMock(grapevine)) {
+        if (!running.isDisposed() || isMock) {
             return;
         }
         if (hasStarted) {

@@ -4,6 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.GrapevineLifecycle;
+import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
@@ -21,6 +22,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.http.codec.ServerSentEvent;
@@ -35,6 +37,7 @@ import reactor.core.scheduler.Schedulers;
 @ConditionalOnClass(ServerSentEvent.class)
 @ConditionalOnMissingBean(value = BrowserStreams.class, search = SearchStrategy.CURRENT)
 @EnableConfigurationProperties(GrapevineStreamsProperties.class)
+@Import(ManagedNode.class)
 public class GrapevineStreamsAutoConfiguration {
 
     private static final String THREADS = "grapevineStreamThreads";
@@ -52,14 +55,14 @@ public class GrapevineStreamsAutoConfiguration {
 
     @Bean
     BrowserStreams grapevineBrowserStreams(
-            Grapevine grapevine,
+            ManagedNode node,
             GrapevineStreamsProperties properties,
             ObjectProvider<GrapevineJson> json,
             @Qualifier(THREADS) Scheduler threads,
             @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
         GrapevineJson codecs = json.getIfUnique();
         return new BrowserStreams(
-                grapevine,
+                node,
                 properties,
                 application.getIfAvailable(() -> threads),
                 codecs == null ? null : codecs.codec(Object.class));

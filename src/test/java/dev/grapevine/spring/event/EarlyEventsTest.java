@@ -8,6 +8,7 @@ import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.simulation.SimulatedCluster;
+import dev.grapevine.spring.support.ManagedNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,7 +45,7 @@ class EarlyEventsTest {
 
     private EventTopic start(Grapevine node) {
         EventTopic topic = new EventTopic(
-                node,
+                new ManagedNode(node),
                 "events",
                 cluster.scheduler(),
                 false,

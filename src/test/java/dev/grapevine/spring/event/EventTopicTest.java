@@ -9,6 +9,7 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.spring.event.EventCounts.Outcome;
+import dev.grapevine.spring.support.ManagedNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -44,7 +45,7 @@ class EventTopicTest {
 
     private EventTopic started(int node, Scheduler threads, boolean echo) {
         EventTopic topic = new EventTopic(
-                cluster.node(node),
+                new ManagedNode(cluster.node(node)),
                 "events",
                 threads,
                 echo,
