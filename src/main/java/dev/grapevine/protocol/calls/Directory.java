@@ -241,7 +241,9 @@ final class Directory {
                 }
             }
         }
-        if (usable < entry.members.size() && (usable < SPREAD || best == null || !best.hasCapacity())) {
+        boolean needsAnotherResponder =
+                usable < entry.members.size() && (usable < SPREAD || best == null || !best.hasCapacity());
+        if (needsAnotherResponder) {
             dialAnother(entry);
         }
         return best;

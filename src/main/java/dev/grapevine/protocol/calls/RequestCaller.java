@@ -311,9 +311,12 @@ final class RequestCaller {
     }
 
     void tick() {
-        select(call -> call.request.timeout() != 0 && step.hasPassed(call.deadline) && !parked.contains(call))
-                .forEach(call -> abort(call, Cause.TIMED_OUT, Bytes.EMPTY));
+        select(call -> hasTimedOutInFlight(call)).forEach(call -> abort(call, Cause.TIMED_OUT, Bytes.EMPTY));
         balancer.tick();
+    }
+
+    private boolean hasTimedOutInFlight(OpenRequest call) {
+        return call.request.timeout() != 0 && step.hasPassed(call.deadline) && !parked.contains(call);
     }
 
     /** Fails the streams, or all requests. */

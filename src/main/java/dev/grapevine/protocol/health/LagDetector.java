@@ -105,12 +105,14 @@ final class LagDetector {
         sent += taken;
         silence = isSkipped && taken == 0 ? silence + interval : 0;
         hasFinishedEarly &= interval > 0;
-        stuck = load.isFull() && latest != null && load.dips() == latest.dips() ? stuck + interval : 0;
+        boolean hasStayedFull = load.isFull() && latest != null && load.dips() == latest.dips();
+        stuck = hasStayedFull ? stuck + interval : 0;
         latest = load;
         if (isSkipped) {
             // A lossy link also takes a whole window at times, but then neither acknowledges it nor takes more.
             boolean isFlowing = load.busyNanos() - previous.busyNanos() < interval || sent >= THIN_BYTES / 2;
-            checkRecovery(wasPaused && !isHolding && isFlowing && taken > THIN_BYTES * (interval / 1e9), isBroken, now);
+            boolean hasResumedAtSpeed = wasPaused && !isHolding && isFlowing && taken > THIN_BYTES * (interval / 1e9);
+            checkRecovery(hasResumedAtSpeed, isBroken, now);
         } else if (stuck >= GRACE_NANOS || (isHolding && isBroken)) {
             skip(true, now);
         }
@@ -121,7 +123,8 @@ final class LagDetector {
             isSkipped = false;
             reset();
         } else if (elapsed >= GRACE_NANOS) {
-            if (isBroken || held > 0 || 2 * busy > elapsed) {
+            boolean isSaturated = isBroken || held > 0 || 2 * busy > elapsed;
+            if (isSaturated) {
                 saturatedAt = now;
             }
             isSkipped = wasSaturatedWithin(RECOVERY_NANOS, now);
@@ -141,8 +144,7 @@ final class LagDetector {
     static void judge(Collection<LagDetector> peers, boolean areCallsLate, long now) {
         if (peers.stream().anyMatch(peer -> peer.held >= GRACE_NANOS || (areCallsLate && peer.isBottleneck()))) {
             peers.stream()
-                    .filter(peer -> peer.isBottleneck()
-                            && (peer.isSlowAmong(peers) || (areCallsLate && peer.isThinAmong(peers))))
+                    .filter(peer -> deservesSkipping(peer, peers, areCallsLate))
                     .toList()
                     .forEach(peer -> peer.skip(peer.stuck >= GRACE_NANOS / 2, now));
             peers.stream()
@@ -150,6 +152,10 @@ final class LagDetector {
                     .forEach(peer -> peer.thinUntil = now + 2 * GRACE_NANOS);
             peers.forEach(LagDetector::reset);
         }
+    }
+
+    private static boolean deservesSkipping(LagDetector peer, Collection<LagDetector> peers, boolean areCallsLate) {
+        return peer.isBottleneck() && (peer.isSlowAmong(peers) || (areCallsLate && peer.isThinAmong(peers)));
     }
 
     private boolean isBottleneck() {
@@ -161,7 +167,8 @@ final class LagDetector {
         int receivers = 0;
         int faster = 0;
         for (LagDetector other : peers) {
-            if (other != this && (other.hasFinishedEarly || 2 * other.sent >= sent)) {
+            boolean isComparable = other != this && (other.hasFinishedEarly || 2 * other.sent >= sent);
+            if (isComparable) {
                 receivers++;
                 faster += SLOW_FACTOR * other.busy < busy ? 1 : 0;
             }

@@ -105,7 +105,8 @@ final class PingTracker {
         boolean isSlow = waited > SLOW_NANOS + distance();
         slowAnswers = ((slowAnswers << 1) | (isSlow ? 1 : 0)) & RECENT_ANSWERS;
         boolean isLossy = Integer.bitCount(slowAnswers) >= LOSSY_ANSWERS;
-        if (isSlow && (isLate || isLossy)) {
+        boolean startsProbation = isSlow && (isLate || isLossy);
+        if (startsProbation) {
             isLate = true;
             probationEnd = now + (isLossy || awaitedSince < probationEnd ? LONG_PROBATION_NANOS : PROBATION_NANOS);
         } else if (!isLate || now >= probationEnd) {

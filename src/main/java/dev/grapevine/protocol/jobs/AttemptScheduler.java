@@ -158,13 +158,17 @@ final class AttemptScheduler implements JobIndex.Listener {
             table.remove(entry);
         } else if (entry.state.phase() == JobState.Phase.PENDING || entry.queue.isBlocked(entry)) {
             table.update(entry, entry.state.with(JobState.Phase.QUEUED, index.self));
-        } else if (lane.hasSuspects() || (needsMarks && entry.isOrdered() && !entry.state.isRunning())) {
+        } else if (mustMarkBeforeStart(entry, lane)) {
             table.update(entry, entry.state.with(JobState.Phase.RUNNING, index.self));
         } else {
             entry.call = out.submit(id -> attempt(id, entry));
             calls.put(entry.call, entry);
             lane.inFlight++;
         }
+    }
+
+    private boolean mustMarkBeforeStart(JobEntry entry, JobLane lane) {
+        return lane.hasSuspects() || (needsMarks && entry.isOrdered() && !entry.state.isRunning());
     }
 
     private static CallCommand.Submit attempt(long id, JobEntry entry) {
@@ -203,7 +207,8 @@ final class AttemptScheduler implements JobIndex.Listener {
     private void agreed(List<JobEntry> batch, boolean isOnOrder) {
         agreements--;
         for (JobEntry entry : batch) {
-            if (entry.hold == batch && entry.isOrdered() && !isOnOrder) { // that agreement may have timed out
+            boolean needsAgreementOnOrder = entry.hold == batch && entry.isOrdered() && !isOnOrder;
+            if (needsAgreementOnOrder) { // that agreement may have timed out
                 entry.hold = heldForOrder;
                 heldForOrder.add(entry);
             } else if (entry.hold == batch) {

@@ -94,7 +94,9 @@ final class JobAdopter {
         List<JobOwner> gone = index.ownersWithLanes().stream()
                 .filter(owner -> owner.isGone() && !owner.origin.equals(index.self))
                 .toList();
-        if (!gone.isEmpty() && context.mayBeStale() && index.now().nanos() - startedAt < STALE_NANOS) {
+        boolean awaitsFreshState =
+                !gone.isEmpty() && context.mayBeStale() && index.now().nanos() - startedAt < STALE_NANOS;
+        if (awaitsFreshState) {
             return startedAt + STALE_NANOS - index.now().nanos();
         }
         for (JobOwner owner : gone) {
@@ -123,10 +125,7 @@ final class JobAdopter {
                 .toList();
         index.ownersWithLanes().stream()
                 .flatMap(owner -> owner.lanes.values().stream())
-                .filter(lane -> lane.key.group() != JobLane.RUNNING
-                        && !lane.hasSuspects()
-                        && takers.contains(lane.owner.origin)
-                        && isIdle.test(lane.key.queue().name))
+                .filter(lane -> isShareable(lane, takers) && isIdle.test(lane.key.queue().name))
                 .flatMap(lane -> lane.due.stream().skip(Math.max(MIN_KEPT, lane.due.size() / 4)))
                 .filter(entry -> !entry.isOrdered()
                         && Collections.max(
@@ -137,6 +136,10 @@ final class JobAdopter {
                 .limit(JOBS_PER_AGREEMENT)
                 .toList()
                 .forEach(entry -> table.update(entry, entry.state.with(JobState.Phase.QUEUED, index.self)));
+    }
+
+    private static boolean isShareable(JobLane lane, List<Origin> takers) {
+        return lane.key.group() != JobLane.RUNNING && !lane.hasSuspects() && takers.contains(lane.owner.origin);
     }
 
     private long rank(Origin owner) {

@@ -148,12 +148,13 @@ public final class JobCore {
 
     /** Only its owner knows whether a job has started, so the others must be kept from starting the next of its key. */
     private void holdKey(@Nullable JobEntry entry) {
-        if (entry != null
-                && entry.isOrdered()
-                && entry.state.phase() != JobState.Phase.PENDING
-                && (!index.isMine(entry) || isActive(entry))) {
+        if (entry != null && entry.isOrdered() && mayHaveStarted(entry)) {
             table.addPlaceholder(entry);
         }
+    }
+
+    private boolean mayHaveStarted(JobEntry entry) {
+        return entry.state.phase() != JobState.Phase.PENDING && (!index.isMine(entry) || isActive(entry));
     }
 
     private boolean isActive(JobEntry entry) {
@@ -287,10 +288,14 @@ public final class JobCore {
                 table.release(); // so that no other member counts on this one
             }
             return Long.MAX_VALUE;
-        } else if (!isFinal && !attempts.inFlight().isEmpty() && now - releasingSince < WITHDRAWAL_NANOS) {
+        }
+        boolean awaitsWithdrawals =
+                !isFinal && !attempts.inFlight().isEmpty() && now - releasingSince < WITHDRAWAL_NANOS;
+        if (awaitsWithdrawals) {
             return releasingSince + WITHDRAWAL_NANOS - now;
         }
-        if (self.releasedAt == null || now - self.releasedAt >= RENEWAL_NANOS || isFinal) {
+        boolean isReleaseDue = self.releasedAt == null || now - self.releasedAt >= RENEWAL_NANOS || isFinal;
+        if (isReleaseDue) {
             markRunning(self, isFinal);
             table.release();
         }

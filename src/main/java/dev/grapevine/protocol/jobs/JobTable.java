@@ -157,12 +157,15 @@ final class JobTable {
             JobState state = JobFormat.state(sibling.value());
             if (state == null) {
                 return null;
-            } else if (state.serial() == job.serial()
-                    && (chosen == null || (state.isRunning() && !chosen.isRunning()))) {
+            } else if (state.serial() == job.serial() && takesPrecedence(state, chosen)) {
                 chosen = state;
             }
         }
         return chosen == null ? job.initialState() : chosen;
+    }
+
+    private static boolean takesPrecedence(JobState state, @Nullable JobState chosen) {
+        return chosen == null || (state.isRunning() && !chosen.isRunning());
     }
 
     /** Returns how many times a job could not be read. */
@@ -253,7 +256,8 @@ final class JobTable {
             all.remove();
         }
         for (JobOwner owner : List.copyOf(index.owners())) {
-            if (owner.jobs == 0 && owner.releasedAt != null && owner.releasedAt - before <= 0) {
+            boolean isReleaseObsolete = owner.jobs == 0 && owner.releasedAt != null && owner.releasedAt - before <= 0;
+            if (isReleaseObsolete) {
                 out.write(JobFormat.releaseKey(owner.origin), null);
                 index.released(owner.origin, false);
             }

@@ -88,17 +88,23 @@ final class WorkerTracker {
     /** An adopter can tell which jobs of one lane this member was running, but not how several lanes shared its worker. */
     private void mark(Run run) {
         JobEntry entry = index.get(run.key, run.serial);
-        if (entry != null
-                && entry.call != 0
-                && index.isMine(entry)
-                && !entry.state.isRunning()
-                && entry.state.attempts() < run.attempt
-                && entry.queue.lanes.stream()
-                        .anyMatch(lane -> lane != entry.lane
-                                && lane.key.group() != JobLane.RUNNING
-                                && lane.owner.origin.equals(index.self))) {
+        if (entry != null && isUnmarkedOwnAttempt(entry, run) && sharesWorkerWithOtherLane(entry)) {
             table.update(entry, entry.state.with(JobState.Phase.RUNNING, index.self));
         }
+    }
+
+    private boolean isUnmarkedOwnAttempt(JobEntry entry, Run run) {
+        return entry.call != 0
+                && index.isMine(entry)
+                && !entry.state.isRunning()
+                && entry.state.attempts() < run.attempt;
+    }
+
+    private boolean sharesWorkerWithOtherLane(JobEntry entry) {
+        return entry.queue.lanes.stream()
+                .anyMatch(lane -> lane != entry.lane
+                        && lane.key.group() != JobLane.RUNNING
+                        && lane.owner.origin.equals(index.self));
     }
 
     /** Takes over the running jobs of owners that are gone, and marks this member's own once it has left. */
@@ -108,14 +114,17 @@ final class WorkerTracker {
         }
         for (Run run : executions.values()) {
             JobEntry entry = index.get(run.key, run.serial);
-            if (entry != null
-                    && entry.lane != null
-                    && entry.lane.owner.isGone()
-                    && !(index.isMine(entry) && entry.state.isRunning())
-                    && entry.state.attempts() < run.attempt) {
+            if (entry != null && isOrphanedAttempt(entry, run)) {
                 table.update(entry, entry.state.with(JobState.Phase.RUNNING, index.self));
             }
         }
+    }
+
+    private boolean isOrphanedAttempt(JobEntry entry, Run run) {
+        return entry.lane != null
+                && entry.lane.owner.isGone()
+                && !(index.isMine(entry) && entry.state.isRunning())
+                && entry.state.attempts() < run.attempt;
     }
 
     /**
@@ -144,10 +153,14 @@ final class WorkerTracker {
                 table.remove(entry);
             }
             return null;
-        } else if (entry.state.attempts() < run.attempt && (entry.call == 0 || isReleasing)) {
+        } else if (mustRecordResult(entry, run, isReleasing)) {
             record(entry, run, status, error);
         }
         return entry;
+    }
+
+    private static boolean mustRecordResult(JobEntry entry, Run run, boolean isReleasing) {
+        return entry.state.attempts() < run.attempt && (entry.call == 0 || isReleasing);
     }
 
     private void record(JobEntry entry, Run run, Status status, String error) {

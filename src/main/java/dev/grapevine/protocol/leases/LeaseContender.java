@@ -143,7 +143,8 @@ final class LeaseContender {
         long now = agenda.nanos();
         Entry blocker = rivals.blocker(now);
         // After a failure, a claim would only block the members that can reach each other.
-        if (isFailing || (blocker != null && blocker.isHeld() && !overdue.isEmpty())) {
+        boolean readsWithoutClaim = isFailing || (blocker != null && blocker.isHeld() && !overdue.isEmpty());
+        if (readsWithoutClaim) {
             read(() -> {});
             return;
         }

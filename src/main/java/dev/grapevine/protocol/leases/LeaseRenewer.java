@@ -104,7 +104,8 @@ final class LeaseRenewer {
         for (Quorum quorum : isReadByRivals(terms) ? List.of(Quorum.ALL, Quorum.HALF) : List.of(terms.rule())) {
             // Shorter than the lease, so that its loss can name the members that did not confirm.
             agenda.confirmNow(quorum, false, terms.validity() / 2, outcome -> {
-                if (outcome != Outcome.FAILED && (quorum == terms.rule() || !hasLeft)) {
+                boolean countsAsRenewal = outcome != Outcome.FAILED && (quorum == terms.rule() || !hasLeft);
+                if (countsAsRenewal) {
                     claims.forEach(claim -> claim.renewed(start, quorum));
                 }
             });

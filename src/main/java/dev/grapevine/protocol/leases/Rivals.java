@@ -59,9 +59,12 @@ record Rivals(List<Entry> entries) {
     List<Entry> waitingBefore(long ticket, String owner) {
         return entries.stream()
                 .filter(entry -> entry.claim.state() == State.WAITING && !entry.isPassedOver)
-                .filter(entry -> ticket == 0
-                        || entry.claim.ticket() < ticket
-                        || (entry.claim.ticket() == ticket && entry.key.owner().compareTo(owner) < 0))
+                .filter(entry -> ticket == 0 || precedes(entry, ticket, owner))
                 .toList();
+    }
+
+    private static boolean precedes(Entry entry, long ticket, String owner) {
+        return entry.claim.ticket() < ticket
+                || (entry.claim.ticket() == ticket && entry.key.owner().compareTo(owner) < 0);
     }
 }

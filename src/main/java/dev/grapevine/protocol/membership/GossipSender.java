@@ -223,7 +223,8 @@ final class GossipSender {
             return;
         }
         forgetAccusations(rumor);
-        if (isUrgent(rumor) && needsForwarding() && !forwarded) {
+        boolean forwardsEagerly = isUrgent(rumor) && needsForwarding() && !forwarded;
+        if (forwardsEagerly) {
             eager.add(rumor);
         } else {
             queue.add(rumor);

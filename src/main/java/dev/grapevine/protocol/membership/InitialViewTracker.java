@@ -81,9 +81,10 @@ final class InitialViewTracker {
             return true; // linked, but not admitted as a member
         }
         SyncDigest digest = peer.digest;
-        if (digest != null
+        boolean knowsItsMembers = digest != null
                 && table.presentCount() >= digest.members()
-                && (peer.exchanged || table.digest().root() == digest.hash())) {
+                && (peer.exchanged || table.digest().root() == digest.hash());
+        if (knowsItsMembers) {
             return true;
         }
         if (step.now() - peer.nextQuery >= 0) {

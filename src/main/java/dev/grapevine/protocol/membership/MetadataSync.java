@@ -141,13 +141,14 @@ final class MetadataSync {
                     RejectReason.TOO_MANY_REQUESTS,
                     from,
                     "more than " + MAX_SERVED + " metadata requests in one gossip interval");
-        } else if (record.isPresent()
-                && record.hasMetadata()
-                && record.metadata.version() >= request.version()
-                && record.claims().get(0) instanceof MemberRumor.Alive claim) {
+        } else if (canServe(record, request) && record.claims().get(0) instanceof MemberRumor.Alive claim) {
             Map<String, String> labels = record.member == null ? Map.of() : record.member.metadata();
             sender.send(from, Lane.BULK, new MembershipFrame.Metadata(claim, labels), step);
         }
+    }
+
+    private static boolean canServe(MemberRecord record, MembershipFrame.MetadataRequest request) {
+        return record.isPresent() && record.hasMetadata() && record.metadata.version() >= request.version();
     }
 
     /** Handles a response, whose claim has already been applied. */

@@ -120,7 +120,9 @@ final class RumorHandler {
     /** Tells a peer that has returned of the members that may have started and ended meanwhile, youngest first. */
     private void sendMissedMembers(MemberRecord peer, Step step) {
         long since = peer.absentSince;
-        if (since == MemberRecord.NOT_ABSENT || peer.status != MemberStatus.ALIVE || !sender.isLinked(peer.origin)) {
+        boolean hasReturned =
+                since != MemberRecord.NOT_ABSENT && peer.status == MemberStatus.ALIVE && sender.isLinked(peer.origin);
+        if (!hasReturned) {
             return;
         }
         peer.absentSince = MemberRecord.NOT_ABSENT;
@@ -152,7 +154,8 @@ final class RumorHandler {
         if (known != null && known.leftItself) {
             return false;
         }
-        if (known != null && known.met && isAnotherDescription(claim.member(), known.member)) {
+        boolean contradictsHandshake = known != null && known.met && isAnotherDescription(claim.member(), known.member);
+        if (contradictsHandshake) {
             step.reject(RejectReason.INVALID_RUMOR, from, "rumor contradicts the member's handshake: " + claim);
             return false;
         }
@@ -225,7 +228,8 @@ final class RumorHandler {
         boolean isDisproved =
                 present != null && present.origin.epoch() < subject.epoch() && suspicions.isDirectlyReachable(present);
         boolean isMerging = metLateAt != null && step.now() - metLateAt < MERGE_NANOS;
-        if ((isMerging || subject.epoch() > self.origin.epoch()) && !isDisproved) {
+        boolean mayBeMissedMember = (isMerging || subject.epoch() > self.origin.epoch()) && !isDisproved;
+        if (mayBeMissedMember) {
             if (view.addTombstone(claim, from, step)) {
                 step.emit(new Effect.MemberMissed(subject));
                 sender.spread(claim);

@@ -102,7 +102,9 @@ final class SuspicionTracker {
             return;
         }
         record.refuses();
-        if (record.isPathBlocked() && (record.suspicion == null || record.suspicion.refusals() == 0)) {
+        boolean mayBeFirewall =
+                record.isPathBlocked() && (record.suspicion == null || record.suspicion.refusals() == 0);
+        if (mayBeFirewall) {
             unreachable(address, step);
         } else {
             accuseOfRefusal(record, step);
@@ -155,7 +157,8 @@ final class SuspicionTracker {
             sender.spread(claim);
         }
         boolean refused = claim.evidence() == Evidence.REFUSED;
-        if (!own && (refused || suspicion.accuserCount() == 2) && isDirectlyReachable(record)) {
+        boolean mustNotifySuspect = !own && (refused || suspicion.accuserCount() == 2) && isDirectlyReachable(record);
+        if (mustNotifySuspect) {
             sender.sendAccusation(
                     record.origin, step); // the other accusers may have no link over which it could refute
         } else if (!own && refused && record.isRefusing()) {
@@ -305,11 +308,12 @@ final class SuspicionTracker {
     private long ignoredAccusations(long now) {
         return view.suspects().stream()
                 .map(record -> record.suspicion)
-                .filter(suspicion -> suspicion != null
-                        && suspicion.accuserCount() <= 2
-                        && suspicion.isAccusedBy(self)
-                        && suspicion.hasLasted(minTimeout(), now))
+                .filter(suspicion -> suspicion != null && isIgnored(suspicion, now))
                 .count();
+    }
+
+    private boolean isIgnored(Suspicion suspicion, long now) {
+        return suspicion.accuserCount() <= 2 && suspicion.isAccusedBy(self) && suspicion.hasLasted(minTimeout(), now);
     }
 
     void shift(long gap, long now) {

@@ -334,14 +334,17 @@ final class TableSync {
     }
 
     private void send(Origin peer, Lane lane, List<MemberRumor> rumors, Step step) {
-        List<MemberRumor> valid = rumors.stream()
-                .filter(rumor -> !(rumor instanceof MemberRumor.Suspect claim)
-                        || claim.subject().equals(peer)
-                        || table.isPresent(claim.accuser()))
-                .toList();
+        List<MemberRumor> valid =
+                rumors.stream().filter(rumor -> mayPassOn(rumor, peer)).toList();
         for (List<MemberRumor> part : GossipSender.split(valid)) {
             sender.send(peer, lane, new Sync(part), step);
         }
+    }
+
+    private boolean mayPassOn(MemberRumor rumor, Origin peer) {
+        return !(rumor instanceof MemberRumor.Suspect claim)
+                || claim.subject().equals(peer)
+                || table.isPresent(claim.accuser());
     }
 
     /**

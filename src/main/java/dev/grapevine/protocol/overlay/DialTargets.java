@@ -96,7 +96,9 @@ final class DialTargets {
     /** Shortens the backoff of the seeds that may have led to a member that is gone, by its address or an alias. */
     void expectRestart(Address address, DialBackoff backoff, long now) {
         for (DialTarget seed : byAddress.values()) {
-            if (seed.seed && (seed.address.equals(address) || (seed.member == null && seed.failures == 0))) {
+            boolean mayLeadToMember =
+                    seed.seed && (seed.address.equals(address) || (seed.member == null && seed.failures == 0));
+            if (mayLeadToMember) {
                 long soon = now + backoff.absentSeed(present.size());
                 seed.notBefore = soon - seed.notBefore < 0 ? soon : seed.notBefore;
             }

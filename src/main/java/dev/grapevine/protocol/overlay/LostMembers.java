@@ -57,7 +57,8 @@ final class LostMembers {
         lost.forEach((origin, each) -> {
             boolean sameId = origin.id().equals(member.id());
             boolean earlier = origin.epoch() <= member.origin().epoch();
-            if (earlier && (sameId || each.address().equals(member.address()))) {
+            boolean isSuperseded = earlier && (sameId || each.address().equals(member.address()));
+            if (isSuperseded) {
                 over.add(origin);
             }
         });

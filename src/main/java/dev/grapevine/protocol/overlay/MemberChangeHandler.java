@@ -154,7 +154,8 @@ final class MemberChangeHandler {
     /** Ends a batch of membership changes, and switches the mode if the cluster size requires it. */
     void settle(long now, Effects out) {
         view.settle(now, out);
-        if (!view.isActive() && (present.size() > maxPeers || mustFollowPeers(now))) {
+        boolean mustLeaveMesh = !view.isActive() && (present.size() > maxPeers || mustFollowPeers(now));
+        if (mustLeaveMesh) {
             isFollowing = isFewEnoughForMesh();
             meshAt = isFollowing ? now + FORWARDING_NANOS : null;
             view.enter(now, out);

@@ -128,7 +128,8 @@ final class NeighbourRequester {
 
     /** Requests the missing neighbours, unless a backoff is in effect. */
     void fill(long now, Effects out) {
-        if (seeking && active.size() == 0 && now - nextLinkedRequest >= 0) {
+        boolean fallsBackOnLinkedPeers = seeking && active.size() == 0 && now - nextLinkedRequest >= 0;
+        if (fallsBackOnLinkedPeers) {
             askLinked(now, out);
         }
         if (!seeking || now - nextRequest < 0) {

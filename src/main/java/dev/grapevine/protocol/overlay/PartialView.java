@@ -300,7 +300,8 @@ final class PartialView {
         int open = links.select(link -> true).size() + queuedDials;
         long linkIdle = settings.linkIdle().toNanos();
         for (OpenLink link : unused) {
-            if (link.keptAt != null && now - link.keptAt < linkIdle && open <= maxLinks) {
+            boolean isKeptOnDemand = link.keptAt != null && now - link.keptAt < linkIdle && open <= maxLinks;
+            if (isKeptOnDemand) {
                 continue;
             }
             long idle = open-- > Math.min(settings.maxPeers(), maxLinks) ? MIN_IDLE_NANOS : linkIdle;

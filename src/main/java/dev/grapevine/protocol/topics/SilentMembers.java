@@ -68,15 +68,17 @@ final class SilentMembers {
             silent.remove(origin);
             return terminate(other -> other.member.id().equals(member.id()) || other.isAt(member.address()));
         }
-        // In partial-view mode, only an open link or a long suspicion shows that a member was not killed.
-        if (refusing.remove(origin)
-                || status != MemberStatus.DEAD
-                || (topology.isPartial() && !isLinked && !topology.cluster().isSilent(origin))) {
+        if (refusing.remove(origin) || status != MemberStatus.DEAD || mayBeKilled(origin, isLinked)) {
             silent.remove(origin);
         } else if (silent.size() < topology.maxDeparted(Limits.GONE_SOURCES)) {
             silent.putIfAbsent(origin, new Silence(member, now));
         }
         return List.of();
+    }
+
+    /** In partial-view mode, only an open link or a long suspicion shows that a member was not killed. */
+    private boolean mayBeKilled(Origin origin, boolean isLinked) {
+        return topology.isPartial() && !isLinked && !topology.cluster().isSilent(origin);
     }
 
     /** Records a refused connection, and returns the members that it shows to have terminated. */

@@ -143,15 +143,18 @@ public final class TuningCore {
         if (due) {
             nextEvaluation = now.nanos() + WINDOW_NANOS;
         }
-        if (before != null
-                && isAlike(before.membership(), next.membership())
-                && isAlike(before.writes(), next.writes())
-                && isAlike(before.topics(), next.topics())) {
+        if (before != null && isAlike(before, next)) {
             return before;
         }
         current = next;
         out.add(new Effect.Tuned(next));
         return next;
+    }
+
+    private static boolean isAlike(Tuning before, Tuning next) {
+        return isAlike(before.membership(), next.membership())
+                && isAlike(before.writes(), next.writes())
+                && isAlike(before.topics(), next.topics());
     }
 
     private Tuning decide(int members, int links, Pace membership) {
@@ -178,7 +181,8 @@ public final class TuningCore {
             fanout = Math.max(fanout, Math.min(MAX_FANOUT, more));
             reasons.add(Reason.LOSS);
         }
-        if (settings.adaptive() && roundTrip > interval && interval < MAX_INTERVAL_NANOS) {
+        boolean stretchesToRoundTrip = settings.adaptive() && roundTrip > interval && interval < MAX_INTERVAL_NANOS;
+        if (stretchesToRoundTrip) {
             long longer = Math.min(roundTrip, MAX_INTERVAL_NANOS);
             batch = (int) Math.max(batch, Math.min(MAX_BATCH, batch * (double) longer / interval));
             interval = longer;

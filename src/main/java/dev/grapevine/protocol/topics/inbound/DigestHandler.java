@@ -77,7 +77,8 @@ final class DigestHandler {
      */
     void onFirstMessagePushed(Origin from, InboundStream stream, long now) {
         Neighbour sender = neighbours.get(from);
-        if (sender != null && sender.isInitial() && !StreamName.isCausal(stream.topic())) {
+        boolean isOwedFromStart = sender != null && sender.isInitial() && !StreamName.isCausal(stream.topic());
+        if (isOwedFromStart) {
             stream.progress().beginAtOne(now);
         }
     }
@@ -88,7 +89,8 @@ final class DigestHandler {
             stream.progress().beginsBefore(start, now);
         }
         boolean hasNext = state.retained() <= stream.next() && stream.next() <= state.last();
-        if (hasNext && stream.isOpen() && stream.isIncomplete()) {
+        boolean offersRepair = hasNext && stream.isOpen() && stream.isIncomplete();
+        if (offersRepair) {
             repair.onAvailable(stream, treeSender, now);
         }
         int parent = stream.edges().parent();

@@ -132,7 +132,8 @@ final class Holes {
     void askAgain(long now, Predicate<Range> request) {
         if (isOneMessage()) {
             Hole lone = asked.firstEntry().getValue();
-            if (!lone.due(now) && lone.dueAlone(now) && !lone.isQueued(responses, now) && request.test(lone.range())) {
+            boolean isEarlyRetryDue = !lone.due(now) && lone.dueAlone(now) && !lone.isQueued(responses, now);
+            if (isEarlyRetryDue && request.test(lone.range())) {
                 lone.askedAlone(now);
             }
         }

@@ -151,7 +151,8 @@ final class NeighbourRepair {
 
     private void conclude(InboundStream stream, RepairRound round, long now, Effects out) {
         long gone = Math.min(round.goneTo(), stream.knownLast());
-        if (stream.isOpen() && gone >= stream.next() && !publishers.takeOn(stream, gone, now)) {
+        boolean isBeyondRepair = stream.isOpen() && gone >= stream.next() && !publishers.takeOn(stream, gone, now);
+        if (isBeyondRepair) {
             stream.abandon(gone, now, out);
             return;
         }

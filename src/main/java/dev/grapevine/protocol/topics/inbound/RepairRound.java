@@ -117,10 +117,12 @@ public final class RepairRound {
     boolean onAvailable(Neighbour neighbour, long now) {
         int slot = neighbour.slot();
         boolean isPausing = isPausing(now);
-        if (advertisers.get(slot) || (!isPausing && !exhausted.get(slot))) {
+        boolean deservesAnotherTry = !advertisers.get(slot) && (isPausing || exhausted.get(slot));
+        if (!deservesAnotherTry) {
             return false;
         }
-        if (isPausing && expedited != null && expedited == asked) {
+        boolean awaitsExpeditedAnswer = isPausing && expedited != null && expedited == asked;
+        if (awaitsExpeditedAnswer) {
             queuedAdvertisers.set(slot);
             return false;
         }

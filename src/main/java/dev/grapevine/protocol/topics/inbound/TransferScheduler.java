@@ -150,9 +150,10 @@ final class TransferScheduler {
         }
         Transfer other = overBudget;
         boolean isFree = other == null || !other.isRunning();
-        if (isFree
+        boolean mayExceedBudget = isFree
                 && (transfer.isForReplay()
-                        || transfer.sequence() == transfer.stream().next())) {
+                        || transfer.sequence() == transfer.stream().next());
+        if (mayExceedBudget) {
             if (other != null && other != transfer) {
                 fitIn(other);
             }

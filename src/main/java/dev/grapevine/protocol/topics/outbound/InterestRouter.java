@@ -151,8 +151,9 @@ public final class InterestRouter {
             return false;
         }
         LocalStream stream = streams.find(name);
-        if (StreamName.isCritical(name)
-                && (stream == null || behind.stream().noneMatch(peer -> peer.concerns(stream)))) {
+        boolean bypassesResumes = StreamName.isCritical(name)
+                && (stream == null || behind.stream().noneMatch(peer -> peer.concerns(stream)));
+        if (bypassesResumes) {
             return false;
         }
         parked.add(name);

@@ -317,7 +317,8 @@ public final class LocalStreams {
                     out);
         }
         for (RemoteReader peer : readers.linked()) {
-            if (!peer.mutes(stream) && !(isRelayed && zones.reaches(peer.origin(), now))) {
+            boolean needsDirectCopy = !peer.mutes(stream) && !(isRelayed && zones.reaches(peer.origin(), now));
+            if (needsDirectCopy) {
                 out.add(new Effect.Send(peer.origin(), stream.lane(), run));
             }
         }
@@ -434,7 +435,9 @@ public final class LocalStreams {
             zones.missed(from, now);
             schedule.suspectLoss(now);
         }
-        if (readers.served(from) != null && pull.origin().equals(self) && isForgotten(pull)) {
+        boolean asksForForgottenStream =
+                readers.served(from) != null && pull.origin().equals(self) && isForgotten(pull);
+        if (asksForForgottenStream) {
             Unavailable gone = new Unavailable(self, pull.topic(), pull.from(), pull.to());
             out.add(new Effect.Send(from, KnownStream.repairLane(pull.topic()), gone));
             return;

@@ -56,7 +56,10 @@ final class PublicationTimes {
             request = sources.requests().ask(replay, publisher, history.topic(), 0, from, now, out);
         }
         History answer = request.answer();
-        if (answer == null && !request.isOverdue(now) && sources.neighbours().contains(publisher)) {
+        boolean mayStillAnswer = answer == null
+                && !request.isOverdue(now)
+                && sources.neighbours().contains(publisher);
+        if (mayStillAnswer) {
             return false;
         }
         page = answer == null || answer.streams().isEmpty()

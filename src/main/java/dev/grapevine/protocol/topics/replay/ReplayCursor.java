@@ -131,8 +131,9 @@ final class ReplayCursor {
             times = published;
         }
         Long oldest = published == null ? null : published.earliest(1);
-        if (next == 1 && startsNow == 1 && oldest != null && replay.isHistory(oldest)) {
-            startsNow = reportedLast + 1; // it only looked new, because the local table had refused or forgotten it
+        boolean onlyLookedNew = next == 1 && startsNow == 1 && oldest != null && replay.isHistory(oldest);
+        if (onlyLookedNew) {
+            startsNow = reportedLast + 1; // the local table had refused or forgotten it
             next = 0;
         }
     }
@@ -319,7 +320,8 @@ final class ReplayCursor {
 
     /** Reports possible tail loss after the replayed messages, even if the publisher left before the subscription. */
     void reportUnheard(Effects out) {
-        if (isUnheard || (next != begin && sources.isUnheard(origin))) {
+        boolean mayLackTail = isUnheard || (next != begin && sources.isUnheard(origin));
+        if (mayLackTail) {
             reportOpenEnd(out);
         }
     }
@@ -355,7 +357,8 @@ final class ReplayCursor {
         long from = unfetched();
         // If the start has since moved back, these still have to be delivered live.
         long to = Math.min(Math.min(run.last(), pull.to()), last(sources.find(origin, name)));
-        if (!pull.isAsked(by) || run.first() > from || to < from) {
+        boolean answersPull = pull.isAsked(by) && run.first() <= from && from <= to;
+        if (!answersPull) {
             return false;
         }
         readAhead = Math.max(1, Limits.REPLAY_TAIL_BYTES * (long) run.payloads().size() / Demand.cost(run.payloads()));
@@ -387,7 +390,9 @@ final class ReplayCursor {
     /** Handles a chunk of a large message, possibly the last. */
     void fetched(Transfer transfer, long now, Effects out) {
         // Other messages may have used up the demand meanwhile; it is then fetched again when there is more.
-        if (transfer.sequence() == next && next <= allowed && transfer.isWhole() && replay.demand() > 0) {
+        boolean isDeliverable =
+                transfer.sequence() == next && next <= allowed && transfer.isWhole() && replay.demand() > 0;
+        if (isDeliverable) {
             deliver(transfer.payloads(), out);
         }
         stuckSince = null;
@@ -397,7 +402,8 @@ final class ReplayCursor {
     /** Handles a neighbour that has evicted messages, and returns whether this cursor requested them. */
     boolean unavailable(Neighbour by, Unavailable answer, long now, Effects out) {
         long from = unfetched();
-        if (!pull.isAsked(by) || answer.from() > from || answer.to() < from) {
+        boolean answersPull = pull.isAsked(by) && answer.from() <= from && from <= answer.to();
+        if (!answersPull) {
             return false;
         }
         long to = Math.min(answer.to(), pull.to());

@@ -109,8 +109,9 @@ final class ReplayStartFinder {
     void linkDown(Neighbour neighbour) {
         boolean wasAsked = unanswered.get(neighbour.slot());
         settled(neighbour.slot());
-        if (wasAsked && unanswered.isEmpty() && !isAnswered) {
-            tries = 0; // no source is left: restart when one is linked
+        boolean wasLastSource = wasAsked && unanswered.isEmpty() && !isAnswered;
+        if (wasLastSource) {
+            tries = 0; // restart when another is linked
         }
     }
 

@@ -66,7 +66,9 @@ public final class BroadcastTree {
     /** Forwards a run with new messages. If nothing newer is known, its sender becomes the parent. */
     public void fresh(KnownStream stream, Neighbour sender, Pushed run, boolean isNewest, Effects out) {
         PathMetrics way = run.way().on(sender.micros());
-        if (isNewest && !stream.isCritical() && !stream.edges().wasPruned(sender.slot())) {
+        boolean becomesParent =
+                isNewest && !stream.isCritical() && !stream.edges().wasPruned(sender.slot());
+        if (becomesParent) {
             stream.edges().parent(sender.slot(), way);
         }
         push(stream, run.withWay(way), sender.slot(), out);
@@ -79,7 +81,8 @@ public final class BroadcastTree {
     public void duplicate(KnownStream stream, Neighbour sender, Pushed run, long now, Effects out) {
         TreeEdges edges = stream.edges();
         int slot = sender.slot();
-        if (edges.parent() == slot || edges.wasAsked(slot, now) || stream.isCritical()) {
+        boolean isExpectedDuplicate = edges.parent() == slot || edges.wasAsked(slot, now) || stream.isCritical();
+        if (isExpectedDuplicate) {
             return;
         }
         edges.distance(slot, length(run.way()));

@@ -134,7 +134,10 @@ public final class TreeDigestSender {
         DigestBatch batch = new DigestBatch(neighbour.origin(), out);
         for (KnownStream stream : active) {
             boolean isLazy = stream.edges().isLazy(slot) && !stream.isCritical();
-            if (bytesLeft > 0 && stream.awaitingDigest.get(slot) && (isLazy ? mayUseLazyLink : isQuiet(stream, now))) {
+            boolean isDigestDue = bytesLeft > 0
+                    && stream.awaitingDigest.get(slot)
+                    && (isLazy ? mayUseLazyLink : isQuiet(stream, now));
+            if (isDigestDue) {
                 stream.awaitingDigest.clear(slot);
                 digestedThisRound.add(stream);
                 batch.add(stream.lane(), states.apply(stream, neighbour));
