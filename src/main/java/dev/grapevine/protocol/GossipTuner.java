@@ -33,7 +33,7 @@ final class GossipTuner {
     void noted(ProtocolEvent event, long count, Time now) {
         tuning.noted(event, count);
         if (event == ProtocolEvent.PROBE_ACKED_INDIRECTLY || event == ProtocolEvent.PROBE_FAILED) {
-            topics.lossSeen(now);
+            topics.local().lossSeen(now.nanos());
         }
     }
 

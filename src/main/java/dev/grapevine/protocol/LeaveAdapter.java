@@ -33,7 +33,7 @@ final class LeaveAdapter implements LeaveCoordinator.Cluster {
 
     @Override
     public boolean owesEarlyMessages() {
-        return cores.topics.owesEarlyMessages();
+        return cores.topics.flow().owesEarlyMessages();
     }
 
     @Override
@@ -51,7 +51,7 @@ final class LeaveAdapter implements LeaveCoordinator.Cluster {
             }
         }
         if (outstanding > 0 && areLate) {
-            cores.topics.expectRepairs(cores.step.now());
+            cores.topics.local().expectRepairs(cores.step.now().nanos());
         }
         return outstanding;
     }

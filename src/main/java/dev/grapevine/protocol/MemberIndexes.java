@@ -64,7 +64,7 @@ final class MemberIndexes {
     /** Writes the changes of this member's entries, and applies those of all members. */
     void tick(boolean isPartial, BiConsumer<String, List<Input.Write>> writer, Time now, Effects out) {
         responders.publish(isPartial ? calls.offers() : Set.of(), writer);
-        subscribers.publish(isPartial ? topics.backpressureTerms() : Set.of(), writer);
+        subscribers.publish(isPartial ? topics.flow().backpressureTerms() : Set.of(), writer);
         if (calls.isActive()) {
             readResponders(isPartial);
         }
@@ -79,7 +79,7 @@ final class MemberIndexes {
                 Terms terms = new Terms(
                         nameAfter(Long.BYTES, change.item()),
                         change.item().asByteBuffer().getLong());
-                topics.subscriberIndexed(change.member(), terms, change.isAdded(), now, out);
+                topics.flow().subscriberIndexed(change.member(), terms, change.isAdded(), now, out);
             }
         }
     }

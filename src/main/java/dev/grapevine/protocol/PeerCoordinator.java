@@ -67,7 +67,7 @@ final class PeerCoordinator implements RelayRouter.Listener {
             cores.overlay.departing(peer, out);
         }
         notifyNeighbours(now);
-        cores.topics.dialled(peer, now, out);
+        cores.topics.flow().dialled(peer, now, out);
         pathOpened(up.peer(), now);
         if (cores.conduct.isBanned(peer.id(), now)) {
             out.add(new Effect.Close(peer)); // admitted just before it was banned on another link

@@ -47,7 +47,7 @@ class CausalMemoryTest {
             Time now = new Time(number * MILLI, 0);
             present.add(member);
             core.linkUp(member, now, effect -> {});
-            core.receive(member, message(member, "chat-" + number, 1), now, effect -> {});
+            core.frames().receive(member, message(member, "chat-" + number, 1), now, effect -> {});
             present.remove(member);
             core.linkDown(member, now, effect -> {});
             core.memberGone(member, now, effect -> {});
@@ -65,7 +65,7 @@ class CausalMemoryTest {
         for (int number = 3; number < 1_000; number++) {
             Time now = new Time(number * MILLI, 0);
             present.add(origin(number));
-            core.receive(member, message(member, "chat", number - 2, origin(number)), now, effect -> {});
+            core.frames().receive(member, message(member, "chat", number - 2, origin(number)), now, effect -> {});
             if (number > 3) {
                 present.remove(origin(number - 1));
             }

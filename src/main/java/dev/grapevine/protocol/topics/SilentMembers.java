@@ -9,7 +9,6 @@ import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Neighbours;
 import dev.grapevine.protocol.topics.stream.Topology;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -82,8 +81,8 @@ final class SilentMembers {
     }
 
     /** Records a refused connection, and returns the members that it shows to have terminated. */
-    List<Origin> refused(Address address, Collection<Member> present) {
-        for (Member member : present) {
+    List<Origin> refused(Address address) {
+        for (Member member : topology.cluster().peers().present().values()) {
             if (member.address().equals(address) && !neighbours.contains(member.origin())) {
                 refusing.add(member.origin());
             }

@@ -21,7 +21,6 @@ import dev.grapevine.protocol.topics.stream.Neighbour;
 import dev.grapevine.protocol.topics.stream.Topology;
 import dev.grapevine.protocol.topics.stream.TreeEdges;
 import java.util.function.BiFunction;
-import java.util.function.Predicate;
 
 /**
  * Handles graft and prune requests from neighbours, and messages that loop back to their publisher (Plumtree: Leitao,
@@ -30,7 +29,6 @@ import java.util.function.Predicate;
 final class TreeFrameHandler {
 
     private final Origin self;
-    private final Predicate<Origin> isPresent;
     private final Topology topology;
     private final LocalStreams local;
     private final InboundStreams inbound;
@@ -39,18 +37,15 @@ final class TreeFrameHandler {
     /**
      * Creates the handler.
      *
-     * @param isPresent tests whether a member is in the cluster
      * @param states returns the state of a stream as it is advertised to a neighbour
      */
     TreeFrameHandler(
             Origin self,
-            Predicate<Origin> isPresent,
             Topology topology,
             LocalStreams local,
             InboundStreams inbound,
             BiFunction<KnownStream, Neighbour, StreamState> states) {
         this.self = self;
-        this.isPresent = isPresent;
         this.topology = topology;
         this.local = local;
         this.inbound = inbound;
@@ -91,7 +86,7 @@ final class TreeFrameHandler {
     private void edge(Origin from, Origin publisher, boolean isLazy, Effects out) {
         Neighbour neighbour = topology.treeNeighbour(from);
         TreeEdges edges = publisher.equals(self) ? local.edges() : inbound.edges(publisher);
-        if (neighbour != null && edges == null && isPresent.test(publisher)) {
+        if (neighbour != null && edges == null && topology.isPresent(publisher)) {
             return; // no stream of this publisher is known yet, and until then all its links are eager
         }
         if (neighbour == null || edges == null) {

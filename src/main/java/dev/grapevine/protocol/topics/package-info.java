@@ -1,6 +1,7 @@
 /**
  * Internal: the pure state machine behind topics. {@link dev.grapevine.protocol.topics.DisseminationCore} is the entry
- * point and composes the subpackages, none of which depends on this package.
+ * point and composes the subpackages, none of which depends on this package. Its {@code FrameDispatcher} takes the
+ * frames of peers, and its {@code FlowControl} limits publishers.
  *
  * <ul>
  *   <li>{@code stream}: the shared model of streams, neighbours and broadcast trees

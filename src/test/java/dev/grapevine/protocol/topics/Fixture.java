@@ -21,7 +21,6 @@ import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.step.TopicPace;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -39,8 +38,7 @@ public final class Fixture {
 
     private final DisseminationCore core;
     private final List<Effect> effects = new ArrayList<>();
-    private final Map<Origin, Member> present = new HashMap<>();
-    private final FakeCluster cluster = new FakeCluster(present::containsKey);
+    private final FakeCluster cluster = new FakeCluster();
     private long nanos = -5_000_000_000L; // the beginning of the clock means nothing, so it may be negative
 
     public Fixture() {
@@ -65,7 +63,7 @@ public final class Fixture {
 
     /** The member is one of the cluster. */
     public void present(Origin member) {
-        present.put(member, member(member));
+        cluster.present.put(member, member(member));
     }
 
     public void resize(int members) {
@@ -78,7 +76,7 @@ public final class Fixture {
     }
 
     public void absent(Origin member) {
-        present.remove(member);
+        cluster.present.remove(member);
     }
 
     public List<Effect> partial(boolean partial) {
@@ -92,7 +90,7 @@ public final class Fixture {
     }
 
     public void lossSeen() {
-        core.lossSeen(now());
+        core.local().lossSeen(now().nanos());
     }
 
     public long untilTick() {
@@ -190,7 +188,7 @@ public final class Fixture {
 
     public List<Effect> receive(Origin from, DisseminationFrame frame) {
         effects.clear();
-        core.receive(from, frame, now(), effects::add);
+        core.frames().receive(from, frame, now(), effects::add);
         return List.copyOf(effects);
     }
 
@@ -203,7 +201,7 @@ public final class Fixture {
     public List<Effect> after(Duration duration) {
         nanos += duration.toNanos();
         effects.clear();
-        core.reachPublishers(present, now(), effects::add);
+        core.inbound().reachPublishers(now().nanos(), effects::add);
         core.tick(now(), effects::add);
         return List.copyOf(effects);
     }
@@ -229,44 +227,44 @@ public final class Fixture {
     }
 
     public void demandKnown() {
-        core.demandKnown();
+        core.inbound().interest().enable();
     }
 
     /** A topic, or the stream name of a pattern, gains its first subscriber now. */
     public List<Effect> subscribe(String name) {
         effects.clear();
-        core.demandChanged(new Input.DemandChanged(name, Demand.UNLIMITED, nanos), now(), effects::add);
+        core.flow().demandChanged(new Input.DemandChanged(name, Demand.UNLIMITED, nanos), now(), effects::add);
         return List.copyOf(effects);
     }
 
     public void unsubscribe(String name) {
-        core.demandChanged(new Input.DemandChanged(name, Demand.UNLIMITED, null), now(), effects::add);
+        core.flow().demandChanged(new Input.DemandChanged(name, Demand.UNLIMITED, null), now(), effects::add);
     }
 
     /** Ends a step. */
     public List<Effect> settle() {
         effects.clear();
-        core.settle(() -> false, now(), effects::add);
+        core.flow().settle(() -> false, now(), effects::add);
         return List.copyOf(effects);
     }
 
     /** Returns whether publishers of a stream have to wait. */
     public boolean isParked(String stream) {
-        return core.credit(new PublishFlow(stream, false, false)) <= 0;
+        return core.flow().credit(new PublishFlow(stream, false, false)) <= 0;
     }
 
     public List<Effect> endPublishing() {
         effects.clear();
-        core.endPublishing(now(), effects::add);
+        core.local().interest().end(now().nanos(), effects::add);
         return List.copyOf(effects);
     }
 
     public boolean isCaughtUp() {
-        return core.isCaughtUp(nanos);
+        return core.flow().isCaughtUp(nanos);
     }
 
     public void otherZone(Origin peer, String zone) {
-        core.otherZone(peer, zone);
+        core.local().zones().add(peer, zone);
     }
 
     public long nanos() {
@@ -274,11 +272,11 @@ public final class Fixture {
     }
 
     public boolean mayPublish(String topic) {
-        return core.mayPublish(topic);
+        return core.flow().mayPublish(topic);
     }
 
     public boolean hasRoomForLarge() {
-        return core.hasRoomForLarge(now().nanos());
+        return core.flow().hasRoomForLarge(now().nanos());
     }
 
     private Time now() {

@@ -443,7 +443,7 @@ public final class LossyMesh {
         }
 
         void receive(Node from, DisseminationFrame frame) {
-            core.receive(from.origin, frame, time(), effects::add);
+            core.frames().receive(from.origin, frame, time(), effects::add);
             carryOut(null);
         }
 

@@ -326,7 +326,7 @@ public final class TreeSimulation {
 
         private void receive(Node from, DisseminationFrame frame) {
             if (isAlive) {
-                core.receive(from.origin, frame, time(), effects::add);
+                core.frames().receive(from.origin, frame, time(), effects::add);
                 carryOut(frame);
             }
         }

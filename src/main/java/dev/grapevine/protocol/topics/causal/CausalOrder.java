@@ -20,7 +20,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,22 +43,15 @@ public final class CausalOrder {
     private final Origin self;
     private final Topology topology;
     private final InboundStreams inbound;
-    private final Predicate<Origin> isPresent;
     private final DisseminationSettings settings;
     private final CausalBudget budget;
     private final Map<String, CausalTopic> topics = new LinkedHashMap<>();
     private long evicted;
 
-    public CausalOrder(
-            Origin self,
-            Topology topology,
-            InboundStreams inbound,
-            Predicate<Origin> isPresent,
-            DisseminationSettings settings) {
+    public CausalOrder(Origin self, Topology topology, InboundStreams inbound, DisseminationSettings settings) {
         this.self = self;
         this.topology = topology;
         this.inbound = inbound;
-        this.isPresent = isPresent;
         this.settings = settings;
         this.budget = new CausalBudget(settings.reorderBytes());
     }
@@ -242,7 +234,7 @@ public final class CausalOrder {
         @Override
         public long exemptUpTo(Origin publisher, long waited) {
             InboundStream stream = stream(publisher);
-            if (!isPresent.test(publisher) && !mayCome(publisher, stream, waited)) {
+            if (!topology.isPresent(publisher) && !mayCome(publisher, stream, waited)) {
                 return Long.MAX_VALUE;
             }
             return stream == null || !stream.isOpen() ? 0 : stream.begin() - 1;

@@ -9,7 +9,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 
 /**
  * Tracks recently departed members. In partial-view mode neighbours may forward their messages even if none arrived
@@ -24,22 +23,19 @@ public final class DepartedMembers {
     private final Map<Origin, Map<String, Long>> late = new LinkedHashMap<>();
 
     private final Topology topology;
-    private final Predicate<Origin> isPresent;
 
     private long nothingLateAt;
 
     /**
      * Creates an empty set.
      *
-     * @param isPresent tests whether a member is in the cluster, since a departed member may return
      */
-    DepartedMembers(Topology topology, Predicate<Origin> isPresent) {
+    DepartedMembers(Topology topology) {
         this.topology = topology;
-        this.isPresent = isPresent;
     }
 
     boolean contains(Origin member) {
-        return members.containsKey(member) && !isPresent.test(member);
+        return members.containsKey(member) && !topology.isPresent(member);
     }
 
     void add(Origin member) {
@@ -63,7 +59,7 @@ public final class DepartedMembers {
 
     /** Returns whether a publisher is gone and possible tail loss was reported for it. */
     public boolean isUnheard(Origin publisher) {
-        return members.getOrDefault(publisher, false) && !isPresent.test(publisher);
+        return members.getOrDefault(publisher, false) && !topology.isPresent(publisher);
     }
 
     /** Wraps a sink to record the late messages of departed publishers. */
@@ -93,7 +89,7 @@ public final class DepartedMembers {
      * Returns the reports to repeat. Late messages are batched briefly, and not reported if their publisher returns.
      */
     public List<Effect.TailLoss> tick(long now) {
-        late.keySet().removeIf(isPresent);
+        late.keySet().removeIf(topology::isPresent);
         if (late.isEmpty() || now - nothingLateAt < Limits.LATE_NANOS) {
             nothingLateAt = late.isEmpty() ? now : nothingLateAt;
             return List.of();

@@ -43,7 +43,6 @@ public final class InboundTable {
     private final Topology topology;
     private final Pacer pacer;
     private final ByteBudget budget;
-    private final Predicate<Origin> isPresent;
     private final Subscriptions subscriptions;
     private final Map<Origin, InboundSource> sources = new LinkedHashMap<>();
 
@@ -66,15 +65,13 @@ public final class InboundTable {
             Topology topology,
             Pacer pacer,
             ByteBudget budget,
-            Predicate<Origin> isPresent,
             Subscriptions subscriptions) {
         this.subscriptions = subscriptions;
         this.settings = settings;
         this.topology = topology;
         this.pacer = pacer;
         this.budget = budget;
-        this.isPresent = isPresent;
-        this.departed = new DepartedMembers(topology, isPresent);
+        this.departed = new DepartedMembers(topology);
     }
 
     public @Nullable InboundSource source(Origin origin) {
@@ -112,10 +109,17 @@ public final class InboundTable {
         if (source == null) {
             return null;
         }
-        if (source.isGone() && isPresent.test(origin)) {
+        if (source.isGone() && topology.isPresent(origin)) {
             returned(source);
         }
         return source.find(topic);
+    }
+
+    /** Returns the position of a stream, even an idle one, or 0 if it is unknown. */
+    public long lastReceived(Origin publisher, String name) {
+        InboundStream stream = find(publisher, name);
+        InboundSource source = source(publisher);
+        return stream != null ? stream.last() : source != null ? source.idleLast(name) : 0;
     }
 
     /** Creates a stream. Rejects it and returns null if its name is invalid or there is no capacity. */

@@ -1,6 +1,5 @@
 package dev.grapevine.protocol.topics.inbound;
 
-import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.RejectReason;
@@ -10,7 +9,7 @@ import dev.grapevine.protocol.topics.stream.Neighbour;
 import dev.grapevine.protocol.topics.stream.Neighbours;
 import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.RequestBudget;
-import java.util.function.Predicate;
+import dev.grapevine.protocol.topics.stream.Topology;
 
 /**
  * Repairs streams in partial-view mode by asking one neighbour after another, starting with the one that advertised the
@@ -35,25 +34,20 @@ import java.util.function.Predicate;
 final class NeighbourRepair {
 
     private final Pacer pacer;
+    private final Topology topology;
     private final Neighbours neighbours;
     private final BroadcastTree tree;
     private final RequestBudget allowance;
     private final PublisherRepair publishers;
-    private final Predicate<Origin> isPresent;
 
     NeighbourRepair(
-            Pacer pacer,
-            Neighbours neighbours,
-            BroadcastTree tree,
-            RequestBudget allowance,
-            PublisherRepair publishers,
-            Predicate<Origin> isPresent) {
+            Pacer pacer, Topology topology, BroadcastTree tree, RequestBudget allowance, PublisherRepair publishers) {
         this.pacer = pacer;
-        this.neighbours = neighbours;
+        this.topology = topology;
+        this.neighbours = topology.neighbours();
         this.tree = tree;
         this.allowance = allowance;
         this.publishers = publishers;
-        this.isPresent = isPresent;
     }
 
     /** Sends the requests that are due. */
@@ -161,8 +155,8 @@ final class NeighbourRepair {
         }
         // Wait longer for a large message, which a neighbour may still be fetching, and for the tail of a stream, which
         // blocks no later messages.
-        boolean extended =
-                (stream.large().find(stream.next()) != null || stream.lacksTail()) && isPresent.test(stream.origin());
+        boolean extended = (stream.large().find(stream.next()) != null || stream.lacksTail())
+                && topology.isPresent(stream.origin());
         if (round.isLast(extended) && !turnsToPublisher(stream, now, out)) {
             round.waitedTo(stream.knownLast());
             giveUp(stream, now, out);
@@ -185,7 +179,7 @@ final class NeighbourRepair {
         return stream.isOpen()
                 && stream.lacksTail()
                 && stream.knownLast() - stream.next() >= Limits.PULL_MESSAGES
-                && isPresent.test(stream.origin());
+                && topology.isPresent(stream.origin());
     }
 
     private void giveUp(InboundStream stream, long now, Effects out) {

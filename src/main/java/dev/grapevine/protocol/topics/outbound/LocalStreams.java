@@ -259,6 +259,7 @@ public final class LocalStreams {
         return reader != null && reader.unfetched().exceeds(maxUnfetched, RECENT_NANOS, now);
     }
 
+    /** Returns whether a peer has just fetched the last of the large messages. */
     public boolean hasJustFetched(Origin peer, long now) {
         RemoteReader reader = readers.linked(peer);
         return reader != null && reader.unfetched().isJustFetched(now);
@@ -293,6 +294,7 @@ public final class LocalStreams {
         return unfetched(now) > 0 && now - announcedAt < RECENT_NANOS;
     }
 
+    /** Gives a peer that may have missed messages the time to request them before this member stops. */
     public void expectRepairs(long now) {
         repairedAt = now;
     }

@@ -33,6 +33,10 @@ public final class Topology {
         return cluster;
     }
 
+    public boolean isPresent(Origin member) {
+        return cluster.peers().isPresent(member);
+    }
+
     public Neighbours neighbours() {
         return neighbours;
     }

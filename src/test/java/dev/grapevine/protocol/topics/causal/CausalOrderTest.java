@@ -432,9 +432,8 @@ class CausalOrderTest {
         InboundStreams nobody = inboundOfNobody(DisseminationSettings.DEFAULT);
         CausalOrder order = new CausalOrder(
                 SELF,
-                new Topology(new Neighbours(), new FakeCluster()),
+                new Topology(new Neighbours(), new FakeCluster(origin -> true)),
                 nobody,
-                origin -> true,
                 DisseminationSettings.DEFAULT);
         Effects into = order.watch(0, effect -> {});
         for (int number = 0; number < 2 * Limits.CAUSES; number++) {
@@ -455,10 +454,9 @@ class CausalOrderTest {
                 SELF,
                 settings,
                 new Pacer(settings, new SplittableRandom(1)),
-                new Topology(new Neighbours(), new FakeCluster()),
+                new Topology(new Neighbours(), new FakeCluster(origin -> true)),
                 null,
-                null,
-                origin -> true);
+                null);
     }
 
     @Test
@@ -466,9 +464,8 @@ class CausalOrderTest {
         DisseminationSettings settings = DisseminationSettings.DEFAULT.withMaxPayloadBytes(100_000);
         CausalOrder order = new CausalOrder(
                 SELF,
-                new Topology(new Neighbours(), new FakeCluster()),
+                new Topology(new Neighbours(), new FakeCluster(origin -> true)),
                 inboundOfNobody(settings),
-                origin -> true,
                 settings);
         List<Effect> effects = new ArrayList<>();
         for (int number = 100; number < 200; number++) {
