@@ -192,12 +192,6 @@ final class GossipSender {
         }
     }
 
-    void broadcast(MembershipFrame frame, Step step) {
-        for (Origin peer : linked) {
-            send(peer, frame, step);
-        }
-    }
-
     /** Takes the rumors to piggyback on one frame, starting with any accusation against the recipient. */
     List<MemberRumor> rumorsFor(Origin peer) {
         return rumorsFor(peer, PIGGYBACK_RUMORS, PIGGYBACK_BYTES);

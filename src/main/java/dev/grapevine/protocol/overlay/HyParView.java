@@ -74,10 +74,6 @@ final class HyParView {
         this.shuffler = new Shuffler(self, settings, context, active, passive);
     }
 
-    boolean holds(Origin peer) {
-        return active.holds(peer);
-    }
-
     /** Returns whether the peer is a neighbour or has a pending request, so its link is needed. */
     boolean needs(Origin peer) {
         return active.holds(peer) || active.request(peer) != null;

@@ -44,10 +44,6 @@ final class LostMembers {
         }
     }
 
-    boolean contains(Origin member) {
-        return lost.containsKey(member);
-    }
-
     /**
      * Removes the entries that a present member supersedes: earlier epochs of its id, and earlier members at its
      * address.

@@ -52,14 +52,6 @@ final class PassiveView {
         members.remove(member);
     }
 
-    boolean contains(Origin member) {
-        return members.contains(member);
-    }
-
-    boolean isEmpty() {
-        return members.isEmpty();
-    }
-
     boolean isFull() {
         return members.size() >= capacity;
     }

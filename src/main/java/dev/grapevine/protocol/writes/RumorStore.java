@@ -37,16 +37,6 @@ final class RumorStore {
         return hot.size();
     }
 
-    /** Returns the total size of the active rumors. */
-    long bytes() {
-        return bytes;
-    }
-
-    /** Returns the number of remembered inactive rumors. */
-    int cold() {
-        return cold.size();
-    }
-
     boolean knows(Name name) {
         return hot.containsKey(name) || cold.contains(name);
     }
