@@ -43,8 +43,16 @@ import org.jspecify.annotations.Nullable;
  *   <li>Unanswered retransmission requests: see {@link PullResponseTracker}.
  * </ul>
  *
- * <p>A peer that exceeds a limit is banned for {@value #BAN_SECONDS} s, and for longer each further time. This is a
- * pure, single-threaded state machine.
+ * <p>A peer that exceeds a limit is banned for {@value #BAN_SECONDS} s, and for longer each further time.
+ *
+ * <p>The core owns a score per linked peer, and the last bans of up to {@value #MAX_OFFENDERS} members.
+ *
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>A score ends with its link. A ban applies to the member's id, so it outlasts links and epochs.
+ *   <li>Only {@link #ban} bans a peer; the other methods just record an offence.
+ * </ul>
  */
 public final class PeerScoreCore {
 

@@ -21,8 +21,17 @@ import java.util.List;
  *
  * <p>A member is flapping if it becomes suspected or dead more than {@value FlapHistory#MAX_FAILURES} times within five
  * minutes, or loses its link as often without this node closing it. The count spans epochs, so a crash loop is
- * detected, and is discarded when the member leaves. At most {@value #MAX_WATCHED} members are tracked; the one that
- * has been stable longest is evicted. This is a pure, single-threaded state machine.
+ * detected, and is discarded when the member leaves.
+ *
+ * <p>The core owns one {@link FlapHistory} per failing member, and the last report. The rest is copied from the other
+ * cores.
+ *
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>Only {@link #settle} reports, and never the same health twice in a row.
+ *   <li>At most {@value #MAX_WATCHED} members are tracked; the one that has been stable longest is evicted.
+ * </ul>
  */
 public final class HealthCore {
 

@@ -26,7 +26,7 @@ import java.util.function.ToLongFunction;
 
 /**
  * Derives the {@link LinkState} of each peer from pings and outboxes. Publishers, dials, relays and calls all follow
- * that state. It judges connections, and leaves the verdict on members to the failure detector. Pure.
+ * that state. It judges connections, and leaves the verdict on members to the failure detector.
  *
  * <p>A link that carries user traffic is pinged every 500 ms, or less often above 50 links. SWIM alone would reach it
  * only once per round of all members. With the default settings, a link is:
@@ -42,6 +42,17 @@ import java.util.function.ToLongFunction;
  *
  * <p>The timeout grows by twice the smallest round trip, but at most by half, because distance is no fault. A link is
  * also pinged when its peer dials again or sends a relayed heartbeat, since only that peer may have noticed a stall.
+ *
+ * <p>The monitor owns a {@link PingTracker} and a {@link LagDetector} per peer, and keeps those of up to
+ * {@value #MAX_REMOVED} removed peers whose links were bad. It reads paths from the {@link PeerView}.
+ *
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>A peer without a link is stalled or relayed.
+ *   <li>The listener is notified only if a peer's state changes, or whether publishers skip it.
+ *   <li>A local pause does not count towards a ping's timeout.
+ * </ul>
  */
 public final class LinkMonitor {
 

@@ -19,6 +19,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * The protocol for enqueued jobs, as a pure, single-threaded state machine. A turn starts with {@link #begin}, takes any
  * commands and results, and ends with {@link #advance} and, once its writes are applied, {@link #written}.
+ *
+ * <p>The jobs and their owners are in the replicated store, which {@link JobIndex} mirrors. {@link AttemptScheduler}
+ * owns the attempts that this member submits, and {@link WorkerTracker} those that its workers run.
+ *
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>Only {@link JobTable} writes the store, and it keeps the index in step.
+ *   <li>A member starts only jobs that it owns, and none before it is ready.
+ *   <li>A keyed job starts only while it has the lowest position of its key in this replica.
+ * </ul>
  */
 public final class JobCore {
 

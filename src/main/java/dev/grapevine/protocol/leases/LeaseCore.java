@@ -15,6 +15,18 @@ import org.jspecify.annotations.Nullable;
  * The protocol core of leases: a single-threaded state machine without a clock or I/O of its own. A step {@linkplain
  * #begin begins} with the time and the changes of the store, takes any number of inputs, and {@linkplain #end ends} with
  * its effects.
+ *
+ * <p>{@link ClaimTable} owns the claims and when each was first seen. One {@link LeaseContender} per name holds the
+ * local requests and the claim that has won, {@link LeaseRenewer} the renewals, and {@link LeaseAgenda} the timers and
+ * pending confirmations.
+ *
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>A claim wins only after it is confirmed and a read shows no rival that blocks it.
+ *   <li>Its token exceeds those of all rivals that this read shows.
+ *   <li>At most one local request holds a name.
+ * </ul>
  */
 public final class LeaseCore {
 

@@ -28,11 +28,20 @@ import org.jspecify.annotations.Nullable;
  * Maintains cluster membership with SWIM (Das, Gupta, Motivala, "SWIM: Scalable Weakly-consistent Infection-style
  * Process Group Membership Protocol", DSN 2002) and Lifeguard (Dadgar, Phillips, Currey, "Lifeguard: Local Health
  * Awareness for More Accurate Failure Detection", 2018), over links that the overlay opens. A failure is detected in
- * bounded time. A single observer never removes a member while others could confirm the suspicion, and a member that
- * was removed wrongly learns of it and rejoins automatically.
+ * bounded time.
  *
- * <p>This is a pure, single-threaded state machine. Each method is one step: it receives the current time and emits its
- * effects in order. Remote input never causes an exception; invalid claims are reported as {@link Effect.Rejected}.
+ * <p>{@link MemberTable} owns each member's status, incarnation and suspicion, and {@link LocalMember} writes this
+ * member's record. {@link Prober} and {@link ProbeRelay} hold the probes in flight, {@link GossipSender} the rumors to
+ * spread, and {@link TableSync} and {@link MetadataSync} the transfers.
+ *
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>At most one epoch is present per id and per address.
+ *   <li>Only a member raises its own incarnation. That is how it refutes a suspicion, or rejoins after a wrong removal.
+ *   <li>A single observer never removes a member while others could confirm the suspicion.
+ *   <li>An invalid claim never throws, but yields an {@link Effect.Rejected}.
+ * </ul>
  */
 public final class SwimCore implements MemberView {
 

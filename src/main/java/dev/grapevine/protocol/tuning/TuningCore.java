@@ -29,13 +29,20 @@ import org.jspecify.annotations.Nullable;
  *       get longer, up to 5 s, and finally the fanout is reduced.
  * </ul>
  *
- * <p>This is a pure, single-threaded state machine.
- *
  * <p>Loss is the share of successful probes that needed an indirect probe. Retransmission requests do not count,
  * because a member that was paused requests everything. Loss never makes a member give up sooner.
  *
  * <p>Half of the gossip budget is for membership updates, and half for writes. Urgent updates may exceed the budget,
  * and later rounds make up for that.
+ *
+ * <p>The core owns the loss estimate, the recent {@link RoundTrips} and the current {@link Tuning}.
+ *
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>Rates derive from the configured ones, never from the previous tuning, so adaptations do not accumulate.
+ *   <li>The current tuning is the last one reported. A change within the hysteresis is neither applied nor reported.
+ * </ul>
  */
 public final class TuningCore {
 

@@ -31,20 +31,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Spreads rumors according to a {@link Strategy} (Demers et al. 1987, sections 1.3 and 1.4). In each round a member
- * contacts random peers to push its active rumors, pull theirs, or both. A rumor is spread from the round after it was
- * received, and counts as unknown until then, so that the outcome of a round does not depend on the order of its
- * contacts.
+ * contacts random peers to push its active rumors, pull theirs, or both.
  *
  * <p>A member without active rumors pushes nothing and pulls less often.
  *
  * <p>A rumor is not echoed back within the same contact. Members may use different strategies, because each message
  * states which response it expects.
  *
- * <p>This is a pure, single-threaded state machine without a clock or randomness of its own. Invalid input from a peer
- * never throws, but produces an {@link Effect.Rejected}. The limits are those of {@link RumorSettings},
- * {@link EpidemicFrame#MAX_RUMORS} rumors or 48 KiB per message, and per round four incoming contacts from one peer and
- * 256 in total. An answer or feedback is accepted only from a peer that was asked for it in the current or the previous
- * round.
+ * <p>{@link RumorStore} owns the active rumors and the names of past ones, within the limits of {@link RumorSettings}.
+ * {@link ContactLimiter} counts the contacts, and admits four per peer and 256 in total per round. The core itself
+ * holds the round and its pace. A message has at most {@link EpidemicFrame#MAX_RUMORS} rumors or 48 KiB.
+ *
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>A rumor is spread from the round after it was received, and counts as unknown until then, so that the outcome
+ *       of a round does not depend on the order of its contacts.
+ *   <li>An answer or feedback is accepted only from a peer that was asked for it in this or the previous round.
+ *   <li>Invalid input from a peer never throws, but yields an {@link Effect.Rejected}.
+ * </ul>
  */
 public final class RumorCore {
 
