@@ -311,7 +311,7 @@ final class RequestCaller {
     }
 
     void tick() {
-        select(call -> hasTimedOutInFlight(call)).forEach(call -> abort(call, Cause.TIMED_OUT, Bytes.EMPTY));
+        select(this::hasTimedOutInFlight).forEach(call -> abort(call, Cause.TIMED_OUT, Bytes.EMPTY));
         balancer.tick();
     }
 

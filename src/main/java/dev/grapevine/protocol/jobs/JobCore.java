@@ -95,7 +95,7 @@ public final class JobCore {
             RandomGenerator random,
             Time now,
             JobEffects out) {
-        this.index = new JobIndex(self, now);
+        this.index = new JobIndex(self, this::attempts, now);
         this.table = new JobTable(index, out);
         this.failures = new FailureRecorder(index, table, random, out);
         this.workers = new WorkerTracker(index, table, failures, out);
@@ -104,7 +104,10 @@ public final class JobCore {
         this.hasWorker = hasWorker;
         this.out = out;
         this.sweepAt = now.nanos();
-        index.listen(attempts);
+    }
+
+    private AttemptScheduler attempts() {
+        return attempts;
     }
 
     /** Returns the bytes of heap that a job counts against the limits. */

@@ -12,9 +12,9 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The jobs of all members by key, owner, queue and due time. It makes no decisions, and writes nothing. */
@@ -49,23 +49,18 @@ final class JobIndex {
 
     private final TreeSet<JobEntry> deadLetters = new TreeSet<>(JobEntry.BY_TIME);
 
-    private @Nullable Listener listener;
+    /** Supplied, because the listener needs this index to be created. */
+    private final Supplier<Listener> listener;
+
     private Set<Origin> members = Set.of();
     private long lastPosition;
     private Time now;
 
-    JobIndex(Origin self, Time now) {
+    JobIndex(Origin self, Supplier<Listener> listener, Time now) {
+        this.listener = listener;
         this.self = self;
         this.start = now;
         this.now = now;
-    }
-
-    void listen(Listener attempts) {
-        listener = attempts;
-    }
-
-    private Listener listener() {
-        return Objects.requireNonNull(listener);
     }
 
     void begin(Time time) {
@@ -128,7 +123,7 @@ final class JobIndex {
             placeholdersBySerial.put(state.serial(), entry);
         }
         link(entry, job, state);
-        listener().changed(entry, null);
+        listener.get().changed(entry, null);
         return entry;
     }
 
@@ -138,7 +133,7 @@ final class JobIndex {
             unlink(entry);
             leaveLine(entry);
             link(entry, entry.decode(), state);
-            listener().changed(entry, before);
+            listener.get().changed(entry, before);
         }
     }
 
@@ -152,15 +147,15 @@ final class JobIndex {
         if (entry.call == 0) {
             leaveLine(entry);
         }
-        listener().removed(entry);
+        listener.get().removed(entry);
     }
 
     void leaveLine(JobEntry entry) {
         List<JobEntry> next = entry.queue.leaveLine(entry);
-        next.forEach(listener()::unblocked);
+        next.forEach(listener.get()::unblocked);
         JobEntry placeholder = entry.isOrdered() ? placeholdersBySerial.get(entry.state.serial()) : null;
         if (placeholder != null) {
-            listener().unblocked(placeholder);
+            listener.get().unblocked(placeholder);
         }
         if (next.isEmpty() && entry.isOrdered()) {
             changedQueues.add(entry.queue); // it may be empty now
@@ -248,7 +243,7 @@ final class JobIndex {
             count(entry, -1);
             enterLane(entry, owner(entry.state.owner()), entry.decode());
             count(entry, 1);
-            listener().unblocked(entry);
+            listener.get().unblocked(entry);
         }
     }
 
