@@ -14,12 +14,15 @@ import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
+import dev.grapevine.protocol.stores.quorum.QuorumCore;
+import dev.grapevine.protocol.stores.readiness.ReadinessCore;
 import dev.grapevine.protocol.topics.DisseminationCore;
 import java.util.random.RandomGenerator;
 
 /**
  * Creates and holds the parts of one member's protocol. The cores do not know each other: they read the
- * {@link ClusterView} and emit effects. The coordinators of this package pass events between them.
+ * {@link ClusterView} and emit effects. The coordinators of this package pass events between them. Only the quorum and
+ * readiness are layered on another core, the stores.
  */
 final class Cores {
 
@@ -39,6 +42,8 @@ final class Cores {
     final OverlayCore overlay;
     final DisseminationCore topics;
     final AntiEntropyCore stores;
+    final QuorumCore quorum;
+    final ReadinessCore readiness;
     final CallCore calls;
     final HealthCore health = new HealthCore();
     final PeerMonitor conduct = new PeerMonitor();
@@ -52,8 +57,7 @@ final class Cores {
     final GossipTuner tuner;
 
     final PeerCoordinator peerCoordinator;
-    final StoreCoordinator storeCoordinator;
-    final ReadinessCoordinator readiness;
+    final StoreCoordinator storeCoordinator = new StoreCoordinator(this);
     final LeaveCoordinator departure;
 
     Cores(Member member, NodeSettings settings, RandomGenerator random, Time start) {
@@ -78,14 +82,14 @@ final class Cores {
                 settings.tickInterval().toNanos(),
                 start.nanos(),
                 peerCoordinator::healthChanged);
-        stores = new AntiEntropyCore(self, cluster, settings.antiEntropy(), random, start);
+        stores = new AntiEntropyCore(self, cluster, storeCoordinator, settings.antiEntropy(), random, start);
+        quorum = new QuorumCore(self, cluster, stores, storeCoordinator, start);
+        readiness = new ReadinessCore(cluster, new ReadinessAdapter(this), stores, quorum, settings.antiEntropy());
         rumors = new StoreRumors(settings.rumors(), stores, peers, random, start);
         calls = new CallCore(member, settings.dissemination().maxPayloadBytes(), cluster, random, out);
         relays = new RelayRouter(member, cluster, topics, peerCoordinator);
         indexes = new MemberIndexes(self, stores, calls, topics, start);
         tuner = new GossipTuner(settings, swim, rumors, topics, start);
-        storeCoordinator = new StoreCoordinator(stores, rumors, cluster, out);
-        readiness = new ReadinessCoordinator(this);
         departure = new LeaveCoordinator(
                 lifecycle,
                 stores,

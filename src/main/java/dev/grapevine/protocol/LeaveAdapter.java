@@ -1,6 +1,9 @@
 package dev.grapevine.protocol;
 
+import dev.grapevine.crdt.DotSet;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.Time;
+import java.util.Map;
 
 /** Connects the {@link LeaveCoordinator} to the cores. */
 final class LeaveAdapter implements LeaveCoordinator.Cluster {
@@ -38,8 +41,7 @@ final class LeaveAdapter implements LeaveCoordinator.Cluster {
 
     @Override
     public int reconnect(long since) {
-        return cores.overlay.reconnect(
-                since, cores.stores.isInInitialSync(), cores.peers::isRelayed, cores.step.now(), cores.out);
+        return cores.overlay.reconnect(since, isInInitialSync(), cores.peers::isRelayed, cores.step.now(), cores.out);
     }
 
     @Override
@@ -63,10 +65,36 @@ final class LeaveAdapter implements LeaveCoordinator.Cluster {
 
     @Override
     public void announce() {
-        cores.storeCoordinator.writeCensus(cores.stores.leave(cores.step.now()), cores.step.now());
+        cores.quorum.leave(cores.step.now(), cores.out);
         cores.joins.show(cores.step.shown);
         cores.tailLoss.finish(cores.peers.reachable());
         cores.overlay.leave(cores.out);
         cores.swim.leave(cores.peers.reachable(), cores.step.now(), cores.fromSwim);
+    }
+
+    @Override
+    public boolean isInInitialSync() {
+        return cores.readiness.isInInitialSync();
+    }
+
+    @Override
+    public boolean owesRemovals() {
+        return cores.readiness.owesRemovals();
+    }
+
+    @Override
+    public void beginLeave() {
+        cores.calls.leave();
+        cores.quorum.confirmations().flush();
+    }
+
+    @Override
+    public Map<String, DotSet> stopWriting(Time now) {
+        cores.quorum.confirmations().flush();
+        cores.readiness.stopWriting(now, cores.out);
+        Map<String, DotSet> target = cores.stores.stopWriting(now, cores.out);
+        cores.tailLoss.finish(cores.peers.reachable());
+        cores.topics.local().interest().end(now.nanos(), cores.out);
+        return target;
     }
 }

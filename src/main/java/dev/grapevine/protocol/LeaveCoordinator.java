@@ -30,6 +30,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Until the stop, peers notify this member of deaths and of new members, which it dials. It keeps probing, but sends
  * a suspicion only to the accused, because the others reject an accuser that is not a member.
+ *
+ * <p>The coordinator owns the current round, and the phases from {@code LEAVING} on.
+ *
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>The leave is announced at most once, and never after the last round has begun.
+ *   <li>At most one round runs: a new one replaces it.
+ *   <li>After the announcement a round's target is fixed, so that steady writes cannot prolong it.
+ * </ul>
  */
 final class LeaveCoordinator {
 
@@ -69,6 +79,17 @@ final class LeaveCoordinator {
 
         /** Announces the leave; {@link LeaveCoordinator#confirmed} follows. */
         void announce();
+
+        boolean isInInitialSync();
+
+        /** Returns whether acknowledged removals are waiting for the initial sync to bring their values. */
+        boolean owesRemovals();
+
+        /** Notifies the calls, and applies the confirmed writes that are still in their read phase. */
+        void beginLeave();
+
+        /** Ends writing and publishing, and returns the operations to hand over. */
+        Map<String, DotSet> stopWriting(Time now);
     }
 
     private final Lifecycle lifecycle;
@@ -103,10 +124,24 @@ final class LeaveCoordinator {
         return target != null;
     }
 
-    /** Starts a round, which ends with {@link Effect.LeaveConfirmed} or, at the stop, {@link Effect.HandedOver}. */
-    void begin(long maxNanos, Time now) {
-        stores.flushWrites();
-        begin(stores.snapshot(), maxNanos, now);
+    /** Starts the first round, which ends with {@link Effect.LeaveConfirmed}. */
+    void leave(Time now) {
+        boolean hasJoined = lifecycle.hasReached(Phase.JOINED);
+        if (lifecycle.enter(Phase.LEAVING)) {
+            cluster.beginLeave();
+            begin(stores.registry().snapshot(), Long.MAX_VALUE, now);
+        }
+        if (!hasJoined) {
+            lifecycle.enter(Phase.LEFT);
+            confirmed();
+        }
+    }
+
+    /** Starts the last round, which ends with {@link Effect.HandedOver}. */
+    void handOver(long maxNanos, Time now) {
+        announce();
+        lifecycle.enter(Phase.HANDING_OVER);
+        begin(cluster.stopWriting(now), maxNanos, now);
     }
 
     /** Starts a round that hands over the given operations of each store. */
@@ -122,7 +157,7 @@ final class LeaveCoordinator {
         heardAt = since;
     }
 
-    void announce() {
+    private void announce() {
         if (lifecycle.enter(Phase.LEFT)) {
             cluster.announce();
         }
@@ -139,7 +174,8 @@ final class LeaveCoordinator {
         }
         givenUp = 0;
         heardAt = now.nanos();
-        if (lifecycle.hasReached(Phase.HANDING_OVER) && (owesState || cluster.owesReceipt(peer))) {
+        boolean restartsTimeout = lifecycle.hasReached(Phase.HANDING_OVER) && (owesState || cluster.owesReceipt(peer));
+        if (restartsTimeout) {
             long waited = Math.min(now.nanos() - since, maxNanos);
             limit = waited + Durations.toNanos(timeout, maxNanos - waited);
         }
@@ -155,26 +191,28 @@ final class LeaveCoordinator {
             return;
         }
         if (lifecycle.phase() == Phase.LEAVING) {
-            target = stores.snapshot(); // until the announcement, peers may hand data over to this member
+            target = stores.registry().snapshot(); // until the announcement, peers may hand data over to this member
         }
         long waited = now.nanos() - since;
-        long alone = stores.heldAlone(target, cluster::stays);
+        long alone = stores.registry().heldAlone(target, cluster::stays, true);
         owesState = alone > 0 && alone != givenUp && waited < limit;
         boolean isFinal = lifecycle.hasReached(Phase.HANDING_OVER);
         boolean awaitsReaders = isFinal && cluster.hasPublished();
         int silent = awaitsReaders ? cluster.awaitReceipts(waited >= POLL_NANOS) : 0;
         redialFrom = silent > 0 ? now.nanos() : redialFrom;
-        boolean owesRemovals = stores.owesRemovals() && waited < limit;
-        boolean owesFirstMessages = stores.isInInitialSync() && cluster.hasPublished() && waited < limit;
-        if ((owesState || owesRemovals || owesFirstMessages)
+        boolean owesRemovals = cluster.owesRemovals() && waited < limit;
+        boolean owesFirstMessages = cluster.isInInitialSync() && cluster.hasPublished() && waited < limit;
+        boolean awaitsLink = (owesState || owesRemovals || owesFirstMessages)
                 && !cluster.isLinked()
-                && (unreached > 0 || cluster.isSeeking())) {
+                && (unreached > 0 || cluster.isSeeking());
+        if (awaitsLink) {
             return;
         }
         if (!cluster.owesEarlyMessages()) {
             announce();
         }
-        if ((owesState || owesRemovals) && cluster.isLinked()) {
+        boolean hasHandoverToPoll = (owesState || owesRemovals) && cluster.isLinked();
+        if (hasHandoverToPoll) {
             if (now.nanos() - nextPoll >= 0) {
                 nextPoll = now.nanos() + POLL_NANOS;
                 stores.handOver(target, cluster::stays, out);
@@ -184,7 +222,8 @@ final class LeaveCoordinator {
         int readers = silent + (awaitsReaders ? unreached : 0);
         boolean owesMessages = cluster.isSeeking()
                 || (readers > 0 && (now.nanos() - redialFrom < REDIAL_NANOS || !cluster.isLinked()));
-        if ((isFinal || confirmed) && (!owesMessages || waited >= limit)) {
+        boolean mayEndRound = (isFinal || confirmed) && (!owesMessages || waited >= limit);
+        if (mayEndRound) {
             givenUp = now.nanos() - heardAt >= limit / 2 ? alone : 0;
             long left = endRound();
             out.add(isFinal ? new Effect.HandedOver(left, transferred, readers) : new Effect.LeaveConfirmed());
@@ -207,7 +246,7 @@ final class LeaveCoordinator {
             String name = TypedValue.name(store.getKey());
             long alone = BOOKKEEPING.contains(name)
                     ? 0
-                    : stores.leftBehind(Map.of(store.getKey(), store.getValue()), cluster::stays);
+                    : stores.registry().heldAlone(Map.of(store.getKey(), store.getValue()), cluster::stays, false);
             left += name.equals(JobFormat.STORE) ? countJobs(alone) : alone;
         }
         return left;
@@ -215,7 +254,7 @@ final class LeaveCoordinator {
 
     private long countJobs(long max) {
         long jobs = 0;
-        for (var all = stores.entries(JobFormat.STORE).iterator(null); jobs < max && all.hasNext(); ) {
+        for (var all = stores.registry().entries(JobFormat.STORE).iterator(null); jobs < max && all.hasNext(); ) {
             jobs += JobFormat.isJob(all.next().getKey()) ? 1 : 0;
         }
         return jobs;

@@ -92,6 +92,6 @@ final class MemberIndexes {
     }
 
     private List<Change> changes(PresenceIndex<?> index, boolean isPartial) {
-        return index.changes(isPartial ? stores.entries(index.store) : SortedTree.empty());
+        return index.changes(isPartial ? stores.registry().entries(index.store) : SortedTree.empty());
     }
 }

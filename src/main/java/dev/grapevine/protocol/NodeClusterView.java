@@ -44,12 +44,12 @@ final class NodeClusterView implements ClusterView {
 
     @Override
     public boolean isInInitialSync() {
-        return cores.stores.isInInitialSync();
+        return cores.readiness.isInInitialSync();
     }
 
     @Override
     public boolean lacksReadyPeer() {
-        return cores.stores.lacksReadyPeer();
+        return cores.readiness.lacksReadyPeer();
     }
 
     @Override

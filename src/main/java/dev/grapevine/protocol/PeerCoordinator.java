@@ -28,6 +28,8 @@ import dev.grapevine.protocol.step.Time;
  *       its removal.
  * </ul>
  *
+ * <p>"Stores" stands for readiness, the quorum and anti-entropy, in that order.
+ *
  * <p>A member's streams and calls end when it is neither present nor reachable, whichever comes last.
  */
 final class PeerCoordinator implements RelayRouter.Listener {
@@ -200,7 +202,8 @@ final class PeerCoordinator implements RelayRouter.Listener {
         if (changed.status() == MemberStatus.LEFT) {
             cores.overlay.departing(origin, out);
         }
-        cores.storeCoordinator.memberChanged(origin, changed.status(), now);
+        cores.readiness.memberChanged(origin, changed.status());
+        cores.quorum.memberChanged(origin, changed.status(), now, out);
     }
 
     /** Passes neighbour changes to the topics. Deferred so that membership frames go first on a new link. */
@@ -218,12 +221,15 @@ final class PeerCoordinator implements RelayRouter.Listener {
     }
 
     private void pathOpened(Member member, Time now) {
-        cores.stores.greet(member.origin(), now, out);
+        cores.readiness.linkUp(member.origin(), now, out);
+        cores.quorum.linkUp(member.origin());
         cores.stores.linkUp(member.origin(), now, out);
         cores.calls.linkUp(member);
     }
 
     private void pathClosed(Origin peer, Time now) {
+        cores.readiness.linkDown(peer, now);
+        cores.quorum.linkDown(peer);
         cores.stores.linkDown(peer, now, out);
         cores.calls.linkDown(peer);
     }

@@ -1,78 +1,83 @@
 package dev.grapevine.protocol;
 
-import dev.grapevine.membership.MemberStatus;
+import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.Operation;
-import dev.grapevine.protocol.peer.ClusterView;
-import dev.grapevine.protocol.step.Effect;
-import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
-import dev.grapevine.protocol.stores.Census;
+import dev.grapevine.protocol.stores.Voters;
+import dev.grapevine.protocol.stores.quorum.QuorumCore;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Passes local writes to the stores and the rumors, and reports the absent voters. */
-final class StoreCoordinator {
+/** Passes writes, frames and ticks between the stores, the quorum, readiness and the rumors. */
+final class StoreCoordinator implements AntiEntropyCore.Listener, QuorumCore.Node {
 
-    private final AntiEntropyCore stores;
-    private final StoreRumors rumors;
-    private final ClusterView cluster;
-    private final Effects out;
+    private final Cores cores;
 
     /** When the stores need a tick, or null if they may have changed. Asking visits all of them, which no message should pay for. */
     private @Nullable Long dueAt;
 
     private boolean isStoring;
-    private Effect.AbsenceChanged absence = Effect.AbsenceChanged.NONE;
 
-    StoreCoordinator(AntiEntropyCore stores, StoreRumors rumors, ClusterView cluster, Effects out) {
-        this.stores = stores;
-        this.rumors = rumors;
-        this.cluster = cluster;
-        this.out = out;
+    StoreCoordinator(Cores cores) {
+        this.cores = cores;
     }
 
     void update(Input.Update update, Time now) {
-        write(update.store(), update.decision().decide(stores.entries(update.store())), now);
+        write(update.store(), update.decision().decide(cores.stores.registry().entries(update.store())), now);
     }
 
+    /** Writes after the pending confirmed writes of the same keys, and removes the keys from the map's other store. */
     void write(String store, List<Input.Write> writes, Time now) {
-        List<Input.Write> replaced = stores.prepareWrite(store, writes);
+        writes.forEach(write -> cores.quorum.confirmations().beforeWrite(store, write.key()));
+        List<Input.Write> replaced = cores.stores.localWriter().replacedInTwin(store, writes);
         apply(store, writes, now);
         if (!replaced.isEmpty()) {
             apply(replaced.get(0).store(), replaced, now);
         }
     }
 
-    private void apply(String store, List<Input.Write> writes, Time now) {
-        List<Operation> made = stores.write(store, writes, now, out);
-        if (cluster.isPartial()) {
-            made.forEach(operation -> rumors.written(store, operation, out));
+    @Override
+    public void apply(String store, List<Input.Write> writes, Time now) {
+        cores.readiness.beforeWrite(writes, now);
+        List<Operation> made = cores.stores.localWriter().write(store, writes, now, cores.out);
+        if (cores.cluster.isPartial()) {
+            made.forEach(operation -> cores.rumors.written(store, operation, cores.out));
         }
     }
 
-    void writeCensus(List<Input.Write> writes, Time now) {
-        if (!writes.isEmpty()) {
-            apply(Census.STORE, writes, now);
-            stores.censusWritten(cluster.peers().present().keySet(), now, out);
+    void receive(Origin peer, AntiEntropyFrame frame, Time now) {
+        if (frame instanceof AntiEntropyFrame.AppliedQuery query) {
+            cores.quorum.confirmations().answer(peer, query, cores.out);
         }
+        cores.stores.receive(peer, frame, now, cores.out);
+        cores.quorum.confirmations().check(now, cores.out);
     }
 
-    void reportAbsence() {
-        Effect.AbsenceChanged current = stores.absence();
-        if (!current.equals(absence)) {
-            absence = current;
-            out.add(current);
-        }
+    void tick(Time now) {
+        cores.quorum.protectRenewals(now);
+        cores.stores.tick(now, cores.out);
+        cores.readiness.checkLateData(now, cores.out);
+        cores.quorum.confirmations().check(now, cores.out);
+        cores.stores.pruneOrigins(now, cores.out);
     }
 
-    void memberChanged(Origin member, MemberStatus status, Time now) {
-        stores.memberChanged(member, status, now);
-        if (!status.isPresent() || absence.voters() > 0) {
-            reportAbsence(); // in the same step, so that the quorum never counts a smaller cluster
-        }
+    @Override
+    public Voters voters() {
+        return cores.quorum.voters();
+    }
+
+    @Override
+    public void digestReceived(Origin from, String store, CausalContext context, Time now) {
+        cores.readiness.digestReceived(from, store, context, now);
+    }
+
+    @Override
+    public boolean awaitsStoredState() {
+        return cores.readiness.awaitsStoredState();
     }
 
     void storageChanged(boolean isWorking) {
@@ -80,7 +85,7 @@ final class StoreCoordinator {
     }
 
     boolean hasUnstoredData() {
-        return !isStoring && stores.hasData();
+        return !isStoring && cores.stores.registry().hasData();
     }
 
     /** Records that the stores may have changed. */
@@ -90,7 +95,8 @@ final class StoreCoordinator {
 
     long untilTick(long max, Time now) {
         if (dueAt == null) {
-            dueAt = now.nanos() + Math.min(max, stores.untilTick(now));
+            boolean isWaiting = !cores.quorum.confirmations().isEmpty() || cores.readiness.isInInitialSync();
+            dueAt = now.nanos() + (isWaiting ? 0 : Math.min(max, cores.stores.untilTick(now)));
         }
         return dueAt - now.nanos();
     }

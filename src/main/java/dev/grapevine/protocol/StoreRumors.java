@@ -55,7 +55,7 @@ final class StoreRumors {
     /** Starts rumors for the operations that the store has accepted directly from their writer. */
     void received(Origin from, Operations frame, Effects out) {
         for (Operation operation : frame.operations()) {
-            if (operation.dot().origin().equals(from) && stores.holds(frame.store(), operation.dot())) {
+            if (operation.dot().origin().equals(from) && stores.registry().holds(frame.store(), operation.dot())) {
                 rumors.begin(frame.store(), operation, out);
             }
         }
@@ -66,11 +66,13 @@ final class StoreRumors {
     }
 
     private RumorListener.Reception heard(Origin from, String store, Operation operation, Time now, Effects out) {
-        if (stores.holds(store, operation.dot())) {
+        if (stores.registry().holds(store, operation.dot())) {
             return RumorListener.Reception.KNOWN;
         }
         stores.receive(from, new Operations(store, List.of(operation)), now, out);
-        return stores.holds(store, operation.dot()) ? RumorListener.Reception.NEW : RumorListener.Reception.REFUSED;
+        return stores.registry().holds(store, operation.dot())
+                ? RumorListener.Reception.NEW
+                : RumorListener.Reception.REFUSED;
     }
 
     /** Returns the maximum delay until the next tick, in nanoseconds. */
@@ -90,7 +92,7 @@ final class StoreRumors {
      * completion.
      */
     private boolean isAtRest(boolean partial) {
-        return (!partial || stores.isEmpty()) && rumors.spread() == 0;
+        return (!partial || stores.registry().isEmpty()) && rumors.spread() == 0;
     }
 
     private record LinkedPartners(PeerView view, RandomGenerator random) implements PartnerSelector {

@@ -64,19 +64,21 @@ final class ArchitectureRules {
     /** The layers within a package, from the bottom up. A layer may use only those before it; {@code ""} is the parent. */
     private static final Map<String, List<List<String>>> LAYERS = Map.of(
             "runtime",
-                    List.of(
-                            List.of(""),
-                            List.of("support"),
-                            List.of("ingress", "cluster"),
-                            List.of("link"),
-                            List.of("topic", "store", "call", "lease", "storage"),
-                            List.of("node")),
+            List.of(
+                    List.of(""),
+                    List.of("support"),
+                    List.of("ingress", "cluster"),
+                    List.of("link"),
+                    List.of("topic", "store", "call", "lease", "storage"),
+                    List.of("node")),
+            "protocol.stores",
+            List.of(List.of("replica"), List.of(""), List.of("quorum"), List.of("readiness")),
             "protocol.topics",
-                    List.of(
-                            List.of("stream"),
-                            List.of("outbound", "inbound", "backpressure"),
-                            List.of("causal", "replay"),
-                            List.of("")));
+            List.of(
+                    List.of("stream"),
+                    List.of("outbound", "inbound", "backpressure"),
+                    List.of("causal", "replay"),
+                    List.of("")));
 
     private static final List<String> PURE =
             List.of("internal", "bytes", "header", "membership", "clock", "crdt", "protocol");

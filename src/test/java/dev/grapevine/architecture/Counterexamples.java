@@ -66,6 +66,12 @@ final class Counterexamples {
                 "layers of protocol.topics use only lower layers",
                 "protocol.topics.stream",
                 "fixture.protocol.topics.Core core");
+        sourceByClass.put(
+                "fixture.protocol.stores.quorum.Core", "package fixture.protocol.stores.quorum; public class Core {}");
+        breaks(
+                "layers of protocol.stores use only lower layers",
+                "protocol.stores",
+                "fixture.protocol.stores.quorum.Core core");
         breaks("the Vert.x adapter uses only the public API", "vertx", "fixture.runtime.store.View view");
         // Not in spring, which would close a second cycle: ArchUnit may report only one of them.
         breaks("nothing uses the simulation but what tests get", "micrometer", "fixture.simulation.Cluster cluster");

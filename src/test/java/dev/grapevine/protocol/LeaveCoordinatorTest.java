@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.clock.VersionVector;
 import dev.grapevine.crdt.CausalContext;
+import dev.grapevine.crdt.DotSet;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
@@ -15,7 +16,7 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.Time;
-import dev.grapevine.protocol.stores.AntiEntropyCore;
+import dev.grapevine.protocol.stores.StoreStack;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,12 +34,12 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
     private final FakeCluster cluster = new FakeCluster();
-    private final AntiEntropyCore stores =
-            new AntiEntropyCore(SELF, cluster, AntiEntropySettings.DEFAULT, new SplittableRandom(1), new Time(0, 0));
+    private final StoreStack stack =
+            new StoreStack(SELF, cluster, AntiEntropySettings.DEFAULT, new SplittableRandom(1), new Time(0, 0));
     private final Set<Origin> staying = new TreeSet<>(Set.of(PEER, OTHER));
     private final List<Effect> effects = new ArrayList<>();
     private final Lifecycle lifecycle = new Lifecycle();
-    private final LeaveCoordinator departure = new LeaveCoordinator(lifecycle, stores, this, LIMIT);
+    private final LeaveCoordinator departure = new LeaveCoordinator(lifecycle, stack.stores, this, LIMIT);
     private boolean linked;
     private boolean seeking;
     private int unreached;
@@ -155,8 +156,7 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
         answerFor(10);
         assertThat(effects).last().isEqualTo(new Effect.LeaveConfirmed());
 
-        lifecycle.enter(Phase.HANDING_OVER);
-        departure.begin(Duration.ofSeconds(30).toNanos(), now);
+        departure.handOver(Duration.ofSeconds(30).toNanos(), now);
         look(true);
         answerFor(29);
         assertThat(effects).noneMatch(Effect.HandedOver.class::isInstance);
@@ -173,12 +173,12 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
     }
 
     private void write() {
-        stores.write("flags", Bytes.utf8("k"), Bytes.utf8("v"), now, effect -> {});
+        stack.write("flags", Bytes.utf8("k"), Bytes.utf8("v"), now, effect -> {});
     }
 
     private void hears(Origin from, long run) {
         CausalContext context = new CausalContext(VersionVector.of(Map.of(SELF, run)), List.of());
-        stores.receive(from, new StoreDigest("flags", context, false), now, effect -> {});
+        stack.receive(from, new StoreDigest("flags", context, false), now, effect -> {});
     }
 
     private void look(boolean linked) {
@@ -188,7 +188,7 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
 
     private void begin(Phase phase) {
         lifecycle.enter(phase);
-        departure.begin(Long.MAX_VALUE, now);
+        departure.begin(stack.registry.snapshot(), Long.MAX_VALUE, now);
     }
 
     @Override
@@ -236,6 +236,24 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
         effects.add(new Effect.JoinChanged(null));
     }
 
+    @Override
+    public boolean isInInitialSync() {
+        return false;
+    }
+
+    @Override
+    public boolean owesRemovals() {
+        return false;
+    }
+
+    @Override
+    public void beginLeave() {}
+
+    @Override
+    public Map<String, DotSet> stopWriting(Time time) {
+        return stack.registry.snapshot();
+    }
+
     private void pass(long millis) {
         now = new Time(now.nanos() + millis * 1_000_000, now.wallMillis() + millis);
     }
@@ -249,6 +267,6 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
 
     private void linkUp(Origin peer) {
         cluster.link(peer);
-        stores.linkUp(peer, now, effect -> {});
+        stack.linkUp(peer, now, effect -> {});
     }
 }

@@ -10,7 +10,7 @@ import java.util.TreeMap;
  * Detects members whose wall clocks are ahead of this member's, from the timestamps of their writes. An HLC may follow
  * other clocks up to the maximum drift, so a timestamp that is further ahead implicates the writer's own clock.
  */
-final class ClockSkewDetector {
+public final class ClockSkewDetector {
 
     /** How long a member is reported after its last write that was too far ahead. */
     private static final long NANOS = 60_000_000_000L;
@@ -36,7 +36,7 @@ final class ClockSkewDetector {
     }
 
     /** Returns the members whose clocks are ahead, in order. */
-    List<Origin> members(Time now) {
+    public List<Origin> members(Time now) {
         if (seen.isEmpty()) {
             return List.of();
         }

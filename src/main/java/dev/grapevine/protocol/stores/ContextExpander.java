@@ -32,7 +32,7 @@ import java.util.function.BiConsumer;
  * Restores the frames that a peer's {@link ContextCompressor} has compressed. A frame with an unknown hash is held while
  * that part is fetched. To the protocols it is then a late frame or, if the sender no longer has the part, a lost one.
  */
-final class ContextExpander {
+public final class ContextExpander {
 
     private static final long MAX_HELD_BYTES_PER_PEER = 16 << 20;
     /** All peers name the same parts to a new member, which asks another only if the first takes this long. */
@@ -92,7 +92,7 @@ final class ContextExpander {
     }
 
     /** Handles a frame, and passes each frame that it restores to {@code receiver}, with its sender. */
-    void receive(
+    public void receive(
             Origin from, ContextFrame frame, BiConsumer<Origin, AntiEntropyFrame> receiver, Time now, Effects out) {
         List<Expansion> complete = new ArrayList<>(1);
         if (frame instanceof Compressed compressed) {
@@ -239,7 +239,7 @@ final class ContextExpander {
                 .toList();
     }
 
-    boolean holdsFramesOf(Origin peer) {
+    public boolean holdsFramesOf(Origin peer) {
         return sources.containsKey(peer);
     }
 

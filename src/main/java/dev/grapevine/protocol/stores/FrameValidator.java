@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Only the impersonated writer can notice a forgery. If a forged operation takes the dot of a later real one, the
  * other members miss the real one until its writer restarts.
  */
-final class FrameValidator {
+public final class FrameValidator {
 
     /** Far above any real counter, and far below the range where counter arithmetic could overflow. */
     static final long MAX_COUNTER = 1L << 48;
@@ -58,7 +58,7 @@ final class FrameValidator {
     }
 
     /** Returns why a causal context is invalid, or null if it is valid. */
-    static @Nullable String problem(CausalContext context) {
+    public static @Nullable String problem(CausalContext context) {
         int origins = context.activeRuns().counters().size() + context.settled().size();
         if (origins + context.forgotten().spared().size() > AntiEntropyFrame.MAX_ORIGINS
                 || context.cloudRanges() > AntiEntropyFrame.MAX_RANGES) {

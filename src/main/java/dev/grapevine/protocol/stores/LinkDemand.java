@@ -15,12 +15,12 @@ public final class LinkDemand {
         this.cluster = cluster;
     }
 
-    boolean isPossible(int links) {
+    public boolean isPossible(int links) {
         return links <= cluster.maxLinks();
     }
 
     /** Demands links with some to spare, and half as many again with each further {@link #PATIENCE_NANOS}. */
-    void add(int links, long waited) {
+    public void add(int links, long waited) {
         if (links > 0 && isPossible(links)) {
             long spare = 1 + links / 16 + waited / PATIENCE_NANOS * links / 2;
             peers = (int) Math.min(Integer.MAX_VALUE, Math.max(peers, links + spare));

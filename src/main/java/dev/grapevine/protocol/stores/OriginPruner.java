@@ -64,7 +64,9 @@ final class OriginPruner {
             return;
         }
         List<DotRange> lacking = there.minus(here);
-        if (here.past(there) == DotSet.Past.SHARED && !concerns(here.minus(there)) && !concerns(lacking)) {
+        boolean agreesOnChosen =
+                here.past(there) == DotSet.Past.SHARED && !concerns(here.minus(there)) && !concerns(lacking);
+        if (agreesOnChosen) {
             agreed.add(peer);
             lacking.forEach(
                     range -> here.spare(range.origin())); // an active writer whose operations have not arrived yet
@@ -96,9 +98,10 @@ final class OriginPruner {
             return null;
         }
         TreeSet<Origin> there = new TreeSet<>(present);
-        if (chosen.isEmpty()
+        boolean isChoiceOutdated = chosen.isEmpty()
                 || context.hash(chosen) != applied
-                || chosen.stream().anyMatch(origin -> belongsToMember(origin, there))) {
+                || chosen.stream().anyMatch(origin -> belongsToMember(origin, there));
+        if (isChoiceOutdated) {
             choose(context, there, lost);
         }
         for (Origin peer : peers) {
@@ -115,7 +118,8 @@ final class OriginPruner {
     private void choose(DotSet context, NavigableSet<Origin> present, Set<Origin> lost) {
         List<Origin> gone = new ArrayList<>();
         for (Origin origin : context.named()) {
-            if (DotSet.canForget(origin) && !belongsToMember(origin, present) && !lost.contains(origin)) {
+            boolean hasDeparted = !belongsToMember(origin, present) && !lost.contains(origin);
+            if (DotSet.canForget(origin) && hasDeparted) {
                 gone.add(origin);
             }
         }

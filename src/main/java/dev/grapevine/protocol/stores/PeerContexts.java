@@ -43,7 +43,9 @@ final class PeerContexts {
      */
     boolean heard(Origin peer, CausalContext context, DotSet operations, Time now) {
         Report before = heard.get(peer);
-        if (before != null && !before.context.equals(context) && !operations.containsAll(DotSet.of(before.context))) {
+        boolean isOvertaken =
+                before != null && !before.context.equals(context) && !operations.containsAll(DotSet.of(before.context));
+        if (isOvertaken) {
             return false;
         }
         CausalContext shared = context;

@@ -1,11 +1,9 @@
 /**
  * Internal: the replication protocol of stores as pure state machines, covering deltas, version-vector anti-entropy,
- * Merkle range reconciliation, state transfer, initial sync and quorum calls.
+ * Merkle range reconciliation and state transfer.
  *
- * <p>{@code AntiEntropyCore} is the entry point, and {@code StoreSync} runs anti-entropy for one store. {@code Census}
- * lists the absent members. From it, {@code VoterTracker} decides whether this member votes,
- * {@code ConfirmationCoordinator} whether a call has a majority, and {@code InitialSyncTracker} whether this member is
- * ready.
+ * <p>{@code AntiEntropyCore} is the entry point, and {@code StoreSync} runs anti-entropy for one store. The layers, from
+ * the bottom up, are {@code replica}, this package, {@code quorum} and {@code readiness}.
  */
 @NullMarked
 package dev.grapevine.protocol.stores;

@@ -1,7 +1,7 @@
 package dev.grapevine.runtime.node;
 
 import dev.grapevine.internal.LogSanitizer;
-import dev.grapevine.protocol.stores.ReadinessCondition;
+import dev.grapevine.protocol.stores.readiness.ReadinessCondition;
 import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.InitialSync.Stage;
 import java.time.Duration;

@@ -6,7 +6,7 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
-import dev.grapevine.protocol.stores.ReadinessCondition;
+import dev.grapevine.protocol.stores.readiness.ReadinessCondition;
 import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.runtime.cluster.MembershipView;
 import dev.grapevine.runtime.cluster.QuorumView;

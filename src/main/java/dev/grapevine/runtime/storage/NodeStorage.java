@@ -6,7 +6,7 @@ import dev.grapevine.protocol.NodeCore;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.StoredState;
-import dev.grapevine.protocol.stores.Census;
+import dev.grapevine.protocol.stores.StoreReader;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.ingress.WriteBarrier;
 import dev.grapevine.runtime.storage.StorageThreads.Outcome;
@@ -97,7 +97,7 @@ public final class NodeStorage implements WriteBarrier {
         loaded = new Loaded(opened.directory(), threads, log);
         stores = opened.stores();
         long entries = stores.stream()
-                .filter(store -> !store.store().equals(Census.STORE))
+                .filter(store -> !store.store().equals(StoreReader.CENSUS))
                 .mapToLong(store -> store.state().entries().size())
                 .sum();
         log.loaded(entries, outcome.nanos(), sync);

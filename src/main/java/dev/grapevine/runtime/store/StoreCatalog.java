@@ -5,7 +5,7 @@ import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.protocol.jobs.JobFormat;
-import dev.grapevine.protocol.stores.Census;
+import dev.grapevine.protocol.stores.StoreReader;
 import dev.grapevine.protocol.stores.replica.HorizonTable;
 import dev.grapevine.replicated.StoreStats;
 import java.util.Comparator;
@@ -26,7 +26,7 @@ public final class StoreCatalog {
     /** The library's own stores, which are not listed, dropped or refused a write. */
     private static final List<String> INTERNAL = List.of(
             JobFormat.STORE,
-            Census.STORE,
+            StoreReader.CENSUS,
             HorizonTable.STORE,
             "grapevine.responders",
             "grapevine.subscribers",

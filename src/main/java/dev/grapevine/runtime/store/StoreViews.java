@@ -6,7 +6,7 @@ import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.protocol.jobs.JobFormat;
 import dev.grapevine.protocol.step.Effect;
-import dev.grapevine.protocol.stores.Census;
+import dev.grapevine.protocol.stores.StoreReader;
 import dev.grapevine.protocol.stores.replica.HorizonTable;
 import dev.grapevine.runtime.support.DrainSubscription;
 import dev.grapevine.runtime.support.WeakValueCache;
@@ -92,7 +92,7 @@ public final class StoreViews {
 
     /** Returns whether a store holds what the replication itself needs, which users do not see. */
     public static boolean isBookkeeping(String store) {
-        return store.equals(Census.STORE) || store.equals(HorizonTable.STORE) || store.equals(JobFormat.WORKERS);
+        return store.equals(StoreReader.CENSUS) || store.equals(HorizonTable.STORE) || store.equals(JobFormat.WORKERS);
     }
 
     /** Returns the view of a store, creating it if necessary. Thread-safe. */

@@ -306,11 +306,14 @@ class AntiEntropyCoreTest {
         at.write("k", "v");
         at.linkUp(PEER);
         at.receive(PEER, tells(Map.of(SELF, 1L)));
-        assertThat(at.core.heldAlone(at.core.snapshot(), PEER::equals)).isZero();
+        assertThat(at.core.registry.heldAlone(at.core.registry.snapshot(), PEER::equals, true))
+                .isZero();
         assertThat(at.receive(PEER, tells(Map.of(THIRD, 1L))))
                 .contains(new Effect.Noted(ProtocolEvent.STALE_DIGEST, 1));
-        assertThat(at.core.heldAlone(at.core.snapshot(), PEER::equals)).isZero();
-        assertThat(at.core.heldAlone(at.core.snapshot(), THIRD::equals)).isEqualTo(1);
+        assertThat(at.core.registry.heldAlone(at.core.registry.snapshot(), PEER::equals, true))
+                .isZero();
+        assertThat(at.core.registry.heldAlone(at.core.registry.snapshot(), THIRD::equals, true))
+                .isEqualTo(1);
     }
 
     private static StoreDigest tells(Map<Origin, Long> runs) {

@@ -35,7 +35,7 @@ class CloudSyncTest {
 
     private record Arrival(int from, AntiEntropyFrame frame) {}
 
-    private final AntiEntropyCore[] cores = new AntiEntropyCore[2];
+    private final StoreStack[] cores = new StoreStack[2];
     private final FakeCluster[] clusters = {new FakeCluster(), new FakeCluster()};
     private final Queue<Arrival> inFlight = new ArrayDeque<>();
     private final List<AntiEntropyFrame> sent = new ArrayList<>();
@@ -44,8 +44,7 @@ class CloudSyncTest {
     @BeforeEach
     void start() {
         for (int i = 0; i < 2; i++) {
-            cores[i] =
-                    new AntiEntropyCore(IDS[i], clusters[i], AntiEntropySettings.DEFAULT, new SplittableRandom(i), now);
+            cores[i] = new StoreStack(IDS[i], clusters[i], AntiEntropySettings.DEFAULT, new SplittableRandom(i), now);
         }
     }
 

@@ -75,10 +75,10 @@ final class CoreNetwork {
 
     private static final class Member {
         private Origin origin;
-        private AntiEntropyCore core;
+        private StoreStack core;
         private final Map<Bytes, Bytes> shown = new TreeMap<>();
 
-        Member(Origin origin, AntiEntropyCore core) {
+        Member(Origin origin, StoreStack core) {
             this.origin = origin;
             this.core = core;
         }
@@ -100,17 +100,17 @@ final class CoreNetwork {
         for (int i = 0; i < size; i++) {
             Origin origin = new Origin(new MemberId(0, i + 1), time().wallMillis());
             members.add(new Member(origin, core(origin)));
-            members.get(i).core.open(STORE, time(), effects(i)::add);
+            members.get(i).core.stores.open(STORE, time(), effects(i)::add);
         }
     }
 
     void stopWriting(int at) {
         clusters.get(members.get(at).origin).lifecycle.enter(Phase.HANDING_OVER);
-        step(at, AntiEntropyCore::stopWriting);
+        step(at, (core, now, out) -> core.stores.stopWriting(now, out));
     }
 
-    private AntiEntropyCore core(Origin origin) {
-        return new AntiEntropyCore(
+    private StoreStack core(Origin origin) {
+        return new StoreStack(
                 origin,
                 clusters.compute(origin, (same, previous) -> new FakeCluster()),
                 settings,
@@ -188,7 +188,7 @@ final class CoreNetwork {
         member.origin = new Origin(id, epochOfNextStart > 0 ? epochOfNextStart : time().wallMillis());
         member.core = core(member.origin);
         member.shown.clear();
-        step(at, out -> member.core.open(STORE, time(), out::add));
+        step(at, out -> member.core.stores.open(STORE, time(), out::add));
     }
 
     void write(int at, String key, @Nullable String value) {
@@ -235,7 +235,9 @@ final class CoreNetwork {
 
     private void receive(int at, Origin from, AntiEntropyFrame frame, List<Effect> out) {
         if (frame instanceof ContextFrame compressed) {
-            core(at).expand(
+            core(at).stores
+                    .expander()
+                    .receive(
                             from,
                             compressed,
                             (sender, restored) -> receive(at, sender, restored, out),
@@ -253,7 +255,7 @@ final class CoreNetwork {
     private void step(int at, Step step) {
         List<Effect> out = new ArrayList<>();
         step.run(out);
-        members.get(at).core.flushJournal(out::add);
+        members.get(at).core.registry.journal().flush(out::add);
         out.forEach(effects(at)::add);
     }
 
@@ -263,10 +265,10 @@ final class CoreNetwork {
     }
 
     interface Call {
-        void run(AntiEntropyCore core, Time now, dev.grapevine.protocol.step.Effects out);
+        void run(StoreStack core, Time now, dev.grapevine.protocol.step.Effects out);
     }
 
-    AntiEntropyCore core(int at) {
+    StoreStack core(int at) {
         return members.get(at).core;
     }
 
@@ -309,7 +311,7 @@ final class CoreNetwork {
             return;
         }
         AntiEntropyFrame frame =
-                (AntiEntropyFrame) core(from).compress(send, time(from)).frame();
+                (AntiEntropyFrame) core(from).stores.compress(send, time(from)).frame();
         framesSent++;
         uncompressedDigests += frame instanceof StoreDigest ? 1 : 0;
         if (send.frame() instanceof Operations operations) {
@@ -344,14 +346,14 @@ final class CoreNetwork {
     boolean isShownAsHeld() {
         return members.stream().allMatch(member -> {
             Map<Bytes, Bytes> held = new TreeMap<>();
-            member.core.forEachEntry(STORE, held::put);
+            member.core.registry.forEachEntry(STORE, held::put);
             return held.equals(member.shown);
         });
     }
 
     /** How many stores a member has open. */
     int open(int at) {
-        return members.get(at).core.open();
+        return members.get(at).core.registry.all().size();
     }
 
     Map<String, String> content(int at) {
@@ -360,7 +362,7 @@ final class CoreNetwork {
 
     Map<String, String> content(int at, String store) {
         Map<String, String> content = new TreeMap<>();
-        members.get(at).core.forEachEntry(store, (key, value) -> content.put(key.utf8(), value.utf8()));
+        members.get(at).core.registry.forEachEntry(store, (key, value) -> content.put(key.utf8(), value.utf8()));
         return content;
     }
 }

@@ -41,7 +41,7 @@ class ExpiredWinnerTest {
     }
 
     private void open(boolean perSibling) {
-        at.core.open(new Input.OpenStore(STORE, new Input.Expiry(10_000, perSibling)), at.now, effect -> {});
+        at.core.stores.open(new Input.OpenStore(STORE, new Input.Expiry(10_000, perSibling)), at.now, effect -> {});
     }
 
     private List<Effect> receive(Operation... operations) {
@@ -49,7 +49,7 @@ class ExpiredWinnerTest {
     }
 
     private boolean isPresent() {
-        return at.core.entries(STORE).get(KEY) != null;
+        return at.core.registry.entries(STORE).get(KEY) != null;
     }
 
     @Test

@@ -21,32 +21,32 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /** One core at a fixed time, and what it did in the last step. */
-final class Fixture {
+public final class Fixture {
 
-    static final String STORE = "s";
-    static final Origin SELF = member(1);
-    static final Origin PEER = member(2);
-    static final Origin THIRD = member(3);
-    static final long WALL = 1_000_000;
+    public static final String STORE = "s";
+    public static final Origin SELF = member(1);
+    public static final Origin PEER = member(2);
+    public static final Origin THIRD = member(3);
+    public static final long WALL = 1_000_000;
 
     private final FakeCluster cluster = new FakeCluster();
-    final AntiEntropyCore core;
-    Time now = new Time(0, WALL);
+    public final StoreStack core;
+    public Time now = new Time(0, WALL);
     private List<Effect> effects = new ArrayList<>();
 
-    Fixture(AntiEntropySettings settings) {
-        core = new AntiEntropyCore(SELF, cluster, settings, new SplittableRandom(1), now);
+    public Fixture(AntiEntropySettings settings) {
+        core = new StoreStack(SELF, cluster, settings, new SplittableRandom(1), now);
     }
 
     static Origin member(int number) {
         return new Origin(new MemberId(0, number), 1);
     }
 
-    static Bytes bytes(String text) {
+    public static Bytes bytes(String text) {
         return Bytes.utf8(text);
     }
 
-    static Operation put(Origin origin, long counter, long millis, String key, String value, Dot... superseded) {
+    public static Operation put(Origin origin, long counter, long millis, String key, String value, Dot... superseded) {
         return operation(origin, counter, millis, key, bytes(value), superseded);
     }
 
@@ -78,31 +78,31 @@ final class Fixture {
                 maxStores);
     }
 
-    void pass(Duration time) {
+    public void pass(Duration time) {
         now = new Time(now.nanos() + time.toNanos(), now.wallMillis() + time.toMillis());
     }
 
-    List<Effect> write(String key, @Nullable String value) {
+    public List<Effect> write(String key, @Nullable String value) {
         core.write(STORE, bytes(key), value == null ? null : bytes(value), now, start());
         return effects;
     }
 
-    List<Effect> receive(Origin from, AntiEntropyFrame frame) {
+    public List<Effect> receive(Origin from, AntiEntropyFrame frame) {
         core.receive(from, frame, now, start());
         return effects;
     }
 
-    List<Effect> receive(Origin from, Operation... operations) {
+    public List<Effect> receive(Origin from, Operation... operations) {
         return receive(from, new Operations(STORE, List.of(operations)));
     }
 
-    List<Effect> linkUp(Origin peer) {
+    public List<Effect> linkUp(Origin peer) {
         cluster.link(peer);
         core.linkUp(peer, now, start());
         return effects;
     }
 
-    List<Effect> linkDown(Origin peer) {
+    public List<Effect> linkDown(Origin peer) {
         cluster.table.unlink(peer);
         core.linkDown(peer, now, start());
         return effects;
@@ -114,7 +114,7 @@ final class Fixture {
     }
 
     List<Effect> proceed() {
-        core.proceed(now, start());
+        core.stores.proceed(now, start());
         return effects;
     }
 
@@ -136,13 +136,13 @@ final class Fixture {
     }
 
     /** The visible entries as text. */
-    List<String> entries() {
+    public List<String> entries() {
         List<String> entries = new ArrayList<>();
-        core.forEachEntry(STORE, (key, value) -> entries.add(key.utf8() + "=" + value.utf8()));
+        core.registry.forEachEntry(STORE, (key, value) -> entries.add(key.utf8() + "=" + value.utf8()));
         return entries;
     }
 
-    static <F> List<F> sent(List<Effect> effects, Class<F> type) {
+    public static <F> List<F> sent(List<Effect> effects, Class<F> type) {
         return effects.stream()
                 .filter(Effect.Send.class::isInstance)
                 .map(effect -> ((Effect.Send) effect).frame())
@@ -151,7 +151,7 @@ final class Fixture {
                 .toList();
     }
 
-    static List<RejectReason> rejections(List<Effect> effects) {
+    public static List<RejectReason> rejections(List<Effect> effects) {
         return effects.stream()
                 .filter(Effect.Rejected.class::isInstance)
                 .map(effect -> ((Effect.Rejected) effect).reason())

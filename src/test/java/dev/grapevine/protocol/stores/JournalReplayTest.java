@@ -92,7 +92,7 @@ class JournalReplayTest {
         List<Cluster> clusters = forSeeds(10, cluster -> {
             IntStream.range(0, 30).forEach(i -> cluster.net.write(i % MEMBERS, "k" + i, "v"));
             cluster.run(1000);
-            StoredState right = cluster.net.core(2).capture().get(0);
+            StoredState right = cluster.net.core(2).registry.capture().get(0);
             Map.Entry<Bytes, Siblings> entry = right.state().entries().at(cluster.random.nextInt(30));
             Sibling held = entry.getValue().winner();
             DotMap.Snapshot wrong = new DotMap.Snapshot(
@@ -194,11 +194,12 @@ class JournalReplayTest {
         private void check(int at) {
             Start loaded = new Start(disks[at].copy());
             Map<String, StoreContent> stored = loaded.content();
-            Map<String, StoreContent> captured = StoreContent.of(net.core(at).capture());
+            Map<String, StoreContent> captured =
+                    StoreContent.of(net.core(at).registry.capture());
             if (stored.containsKey(PRESENCE)) {
                 assertThat(stored.get(PRESENCE).writes()).as("seed %d", seed).isEmpty();
             }
-            if (!net.core(at).isPersistent(PRESENCE)) {
+            if (!net.core(at).registry.isPersistent(PRESENCE)) {
                 stored.remove(PRESENCE); // an earlier tombstone, which is harmless
             }
             assertThat(loaded.reports).as("seed %d, member %d", seed, at).isEmpty();
@@ -211,7 +212,7 @@ class JournalReplayTest {
                 net.run(Math.min(left, 500));
                 for (int at = 0; at < MEMBERS; at++) {
                     check(at);
-                    net.step(at, AntiEntropyCore::proceed);
+                    net.step(at, (core, now, out) -> core.stores.proceed(now, out));
                 }
             }
         }
@@ -232,7 +233,7 @@ class JournalReplayTest {
         }
 
         long floor(int at) {
-            return StoreContent.of(net.core(at).capture())
+            return StoreContent.of(net.core(at).registry.capture())
                     .get(STORE)
                     .context()
                     .forgotten()
@@ -247,7 +248,7 @@ class JournalReplayTest {
                 case 1 -> isolate(at);
                 case 2, 3 -> net.linkAll();
                 case 4 -> net.loss = random.nextBoolean() ? 0.3 : 0;
-                case 5 -> starts[at].snapshot(net.core(at).capture());
+                case 5 -> starts[at].snapshot(net.core(at).registry.capture());
                 case 6, 7 -> writeExpiring(at);
                 case 8, 9 -> writeTyped(at, PRESENCE, "member " + at, presence(value));
                 case 10, 11, 12 -> writeAndEmpty(at, "small " + random.nextInt(8));

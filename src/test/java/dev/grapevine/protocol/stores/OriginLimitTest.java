@@ -87,7 +87,8 @@ class OriginLimitTest {
         at.core.pruneOrigins(Set.of(SELF), at.now, effect -> {});
 
         assertThat(at.entries()).hasSize(AntiEntropyFrame.MAX_ORIGINS + 1);
-        assertThat(FrameValidator.problem(at.core.capture().get(0).state().context()))
+        assertThat(FrameValidator.problem(
+                        at.core.registry.capture().get(0).state().context()))
                 .isNull();
     }
 

@@ -41,7 +41,7 @@ class RestoredExpiryTest {
         map.apply(bytes("restored"), dot, new Sibling(dot, new HybridTimestamp(WALL - 20_000, 0), VALUE), List.of());
         StoredState stored = new StoredState(SESSIONS, map.snapshot(), 0);
         at.core.restore(new Input.Restore(List.of(stored), false), at.now, effect -> {});
-        at.core.open(new Input.OpenStore(SESSIONS, new Input.Expiry(10_000, false)), at.now, effect -> {});
+        at.core.stores.open(new Input.OpenStore(SESSIONS, new Input.Expiry(10_000, false)), at.now, effect -> {});
     }
 
     /** Ticks once per second, and returns the keys that were removed. */
@@ -51,7 +51,7 @@ class RestoredExpiryTest {
             at.pass(Duration.ofSeconds(1));
             at.tick();
         }
-        at.core.flushJournal(effects::add);
+        at.core.registry.journal().flush(effects::add);
         return effects.stream()
                 .flatMap(effect -> ((Effect.Journaled) effect).entries().stream())
                 .filter(JournalEntry.Applied.class::isInstance)
@@ -63,7 +63,7 @@ class RestoredExpiryTest {
 
     @Test
     void aMemberThatIsAloneHidesItAtOnceAndRemovesItAfterAnHour() {
-        assertThat(at.core.entries(SESSIONS).size()).isZero();
+        assertThat(at.core.registry.entries(SESSIONS).size()).isZero();
         assertThat(removedWithin(3599)).isEmpty();
         assertThat(removedWithin(61)).containsExactly("restored");
     }
@@ -82,7 +82,7 @@ class RestoredExpiryTest {
         Operation renewal =
                 new Operation(new Dot(PEER, 1), stamp, bytes("restored"), TypedValue.renewal(VALUE), List.of());
         at.receive(PEER, new Operations(SESSIONS, List.of(renewal)));
-        assertThat(at.core.entries(SESSIONS).get(bytes("restored"))).isNotNull();
+        assertThat(at.core.registry.entries(SESSIONS).get(bytes("restored"))).isNotNull();
     }
 
     @Test
@@ -95,7 +95,7 @@ class RestoredExpiryTest {
 
     @Test
     void aMemberThatExpectsOthersKeepsItForAsLongAsItIsAlone() {
-        at.core.expect(3);
+        at.core.stores.writers().expect(3);
         assertThat(removedWithin(2 * 3600)).isEmpty();
     }
 }

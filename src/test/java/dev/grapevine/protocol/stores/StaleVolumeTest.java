@@ -123,7 +123,7 @@ class StaleVolumeTest {
     void storesThatOutliveTheirWritersDoNotUseUpTheCapacity() {
         net.write(3, FLAG, "on", "v");
         net.run(1000);
-        List<StoredState> volume = net.core(3).capture();
+        List<StoredState> volume = net.core(3).registry.capture();
         net.replace(3); // a crash: only the tombstone can tell that this entry was removed
         net.write(0, FLAG, "on", null);
         churn(20, 0, 1, 2);
@@ -143,7 +143,7 @@ class StaleVolumeTest {
     @Test
     void aWriteAfterTheClockWasSetBackBehindTheHorizonSurvives() {
         churn(20, 0);
-        assertThat(net.core(1).entries(HorizonTable.STORE).size()).isOne();
+        assertThat(net.core(1).registry.entries(HorizonTable.STORE).size()).isOne();
         net.skewMillis[0] = -86_400_000;
         net.write(0, FLAG, "on", "v");
         churn(300, 0);
@@ -162,7 +162,7 @@ class StaleVolumeTest {
             if (effect instanceof Effect.Send send
                     && send.frame() instanceof Inventory page
                     && page.items().size() > 2) {
-                hadHorizons.add(net.core(3).entries(HorizonTable.STORE).size() > 0);
+                hadHorizons.add(net.core(3).registry.entries(HorizonTable.STORE).size() > 0);
             }
         };
         heal();
@@ -251,7 +251,7 @@ class StaleVolumeTest {
             Set<String> keys = live.computeIfAbsent(store, none -> new TreeSet<>());
             switch (random.nextInt(24)) {
                 case 0 -> swapVolume(at, stop(at));
-                case 1 -> swapVolume(at, net.core(at).capture()); // a crash
+                case 1 -> swapVolume(at, net.core(at).registry.capture()); // a crash
                 case 2 -> isolate(at);
                 case 3 -> List.of(0, 1).forEach(one -> List.of(2, 3).forEach(other -> net.cut(one, other)));
                 case 4, 5 -> net.linkAll();
@@ -313,7 +313,7 @@ class StaleVolumeTest {
     private List<StoredState> stop(int at) {
         net.stopWriting(at);
         net.run(50);
-        List<StoredState> volume = net.core(at).capture();
+        List<StoredState> volume = net.core(at).registry.capture();
         net.replace(at);
         return volume;
     }
@@ -335,12 +335,13 @@ class StaleVolumeTest {
     private void run(long millis) {
         for (long left = millis; left > 0; left -= 100) {
             net.run(Math.min(left, 100));
-            IntStream.range(0, MEMBERS).forEach(at -> net.step(at, AntiEntropyCore::proceed));
+            IntStream.range(0, MEMBERS).forEach(at -> net.step(at, (core, now, out) -> core.stores.proceed(now, out)));
         }
     }
 
     private boolean isKnown(int at, String store) {
-        return net.core(at).capture().stream().anyMatch(state -> state.store().equals(store));
+        return net.core(at).registry.capture().stream()
+                .anyMatch(state -> state.store().equals(store));
     }
 
     private void assertEverywhere(String store, Map<String, String> content) {

@@ -236,12 +236,12 @@ class StateTransferTest {
         assertThat(effects).containsExactly(new Effect.Send(PEER, Lane.BULK, ask(session, at("b"))));
         assertThat(receiver.entries()).containsExactly("gone=x");
 
-        SortedTree<Siblings> before = receiver.core.entries(STORE);
+        SortedTree<Siblings> before = receiver.core.registry.entries(STORE);
         effects = receiver.receive(PEER, chunk(session, "b", null, OF_PEER, entry("b", 2)));
 
         assertThat(effects)
                 .containsExactly(
-                        new Effect.StateMerged(STORE, before, receiver.core.entries(STORE), PEER),
+                        new Effect.StateMerged(STORE, before, receiver.core.registry.entries(STORE), PEER),
                         new Effect.Noted(ProtocolEvent.STATE_TRANSFERRED, 1));
         assertThat(receiver.entries()).containsExactly("a=v1", "b=v2");
         // What was removed there does not come back by its operation.

@@ -19,7 +19,7 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.jobs.JobFormat;
 import dev.grapevine.protocol.step.StoredState;
-import dev.grapevine.protocol.stores.Census;
+import dev.grapevine.protocol.stores.StoreReader;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,7 +64,7 @@ public final class PastWriters {
         }
         add(JobFormat.STORE, context(100_000), DotMap.NOTHING);
         add("grapevine.leases", context(100_000), DotMap.NOTHING);
-        add(Census.STORE, context(10), DotMap.NOTHING);
+        add(StoreReader.CENSUS, context(10), DotMap.NOTHING);
         emptied("grapevine.schedules");
         emptied(TypedValue.store("grapevine.once"));
     }

@@ -1,11 +1,12 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.quorum;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.DirectoryId;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Time;
-import dev.grapevine.protocol.stores.CensusEntry.Status;
+import dev.grapevine.protocol.stores.StoreReader;
+import dev.grapevine.protocol.stores.quorum.CensusEntry.Status;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -38,7 +39,7 @@ final class CensusWriter {
 
     private final Origin self;
     private final Census census;
-    private final VoterTracker recovery;
+    private final VoterTracker tracker;
     private final WriterRegistry writers;
     private final Collection<Origin> links;
 
@@ -54,13 +55,13 @@ final class CensusWriter {
     CensusWriter(
             Origin self,
             Census census,
-            VoterTracker recovery,
+            VoterTracker tracker,
             WriterRegistry writers,
             Collection<Origin> links,
             Time now) {
         this.self = self;
         this.census = census;
-        this.recovery = recovery;
+        this.tracker = tracker;
         this.writers = writers;
         this.links = links;
         this.agedAt = now.nanos();
@@ -68,10 +69,11 @@ final class CensusWriter {
 
     /** Returns the writes that are due. */
     List<Input.Write> tick(Time now) {
-        boolean isNew = recovery.state() == VoterState.RECOVERING && !hasOwnSlot();
+        boolean isNew = tracker.state() == VoterState.RECOVERING && !hasOwnSlot();
         isRetiring = false;
-        recovery.evaluate();
-        if (!recovery.isReady() || !census.isInUse() || recovery.hasLeft()) {
+        tracker.evaluate();
+        boolean keepsEntry = tracker.isReady() && census.isInUse() && !tracker.hasLeft();
+        if (!keepsEntry) {
             return List.of();
         }
         boolean isAging = now.nanos() - agedAt >= MINUTE_NANOS;
@@ -90,10 +92,11 @@ final class CensusWriter {
                     .filter(note -> census.get(note.member()) == null)
                     .forEach(this::remove);
         }
-        if (recovery.isRestoredCluster()) {
+        if (tracker.isRestoredCluster()) {
             retireAll();
         }
-        if (isNew && recovery.state().hasTakenSlot()) {
+        boolean hasJustTakenSlot = isNew && tracker.state().hasTakenSlot();
+        if (hasJustTakenSlot) {
             replaceAbsentVoter();
         }
         keepOwnEntry();
@@ -119,7 +122,7 @@ final class CensusWriter {
         CensusEntry suspended = census.suspended();
         isRetiring = writers.expected() > 0
                 && (suspended != null || census.absent().stream().anyMatch(entry -> isDue(entry, now)));
-        if (!isRetiring || !recovery.isLinkedToMajority()) {
+        if (!isRetiring || !tracker.isLinkedToMajority()) {
             return;
         }
         if (suspended == null) {
@@ -161,7 +164,7 @@ final class CensusWriter {
         if (own != null) {
             // A leave that lowers the size leaves no place to which the next run could return.
             boolean keepsPlace = census.listedVoters() <= writers.expected();
-            boolean mayResume = keepsPlace && (recovery.votes() || isResuming());
+            boolean mayResume = keepsPlace && (tracker.votes() || isResuming());
             removePredecessors();
             put(CensusEntry.running(self, own.isVoter(), storage(mayResume))
                     .with(Status.LEFT, census.isHalfAbsent() ? now.wallMillis() : 0));
@@ -176,16 +179,16 @@ final class CensusWriter {
             return;
         }
         removePredecessors();
-        boolean isVoter = recovery.state().hasTakenSlot() || hasOwnSlot();
+        boolean isVoter = tracker.state().hasTakenSlot() || hasOwnSlot();
         CensusEntry own = census.own();
-        long acknowledged = recovery.acknowledgedRetirement();
-        CensusEntry entry = CensusEntry.running(self, isVoter, storage(recovery.isRecovered()))
+        long acknowledged = tracker.acknowledgedRetirement();
+        CensusEntry entry = CensusEntry.running(self, isVoter, storage(tracker.isRecovered()))
                 .withRetirement(acknowledged == 0 && own != null ? own.retirement() : acknowledged);
-        put(!isVoter && recovery.isReturning() ? entry.replacedBy(self) : entry);
+        put(!isVoter && tracker.isReturning() ? entry.replacedBy(self) : entry);
     }
 
     private boolean isResuming() {
-        return recovery.state() == VoterState.RESUMING && !recovery.isReturning();
+        return tracker.state() == VoterState.RESUMING && !tracker.isReturning();
     }
 
     private boolean hasOwnSlot() {
@@ -206,7 +209,7 @@ final class CensusWriter {
     /** Members that start together choose by rank. If they took the same slot, each crash loop would raise the size. */
     private void replaceAbsentVoter() {
         List<CensusEntry> voters = census.absent().stream()
-                .filter(entry -> entry.holdsVote() && recovery.mayReplace(entry.member()))
+                .filter(entry -> entry.holdsVote() && tracker.mayReplace(entry.member()))
                 .sorted(Comparator.comparingInt(CensusEntry::absentMinutes))
                 .toList();
         long rank = writers.members().stream()
@@ -259,7 +262,8 @@ final class CensusWriter {
         boolean isOwn = entry.member().equals(self);
         write(entry.noteKey(), isOwn ? null : entry.value());
         // A needless write could undo a concurrent removal. But after a suspension, the hash must change.
-        if (isOwn && !(entry.equals(census.own()) && census.is(self, CensusEntry::mayVote))) {
+        boolean rewritesOwnEntry = isOwn && !(entry.equals(census.own()) && census.is(self, CensusEntry::mayVote));
+        if (rewritesOwnEntry) {
             write(entry.key(), entry.value());
         }
     }
@@ -270,7 +274,7 @@ final class CensusWriter {
     }
 
     private void write(Bytes key, @Nullable Bytes value) {
-        writes.put(key, new Input.Write(Census.STORE, key, value));
+        writes.put(key, new Input.Write(StoreReader.CENSUS, key, value));
     }
 
     private List<Input.Write> take() {

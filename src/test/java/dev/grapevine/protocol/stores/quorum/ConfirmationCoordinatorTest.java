@@ -1,4 +1,4 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.quorum;
 
 import static dev.grapevine.protocol.stores.Fixture.PEER;
 import static dev.grapevine.protocol.stores.Fixture.SELF;
@@ -19,6 +19,7 @@ import dev.grapevine.protocol.step.Effect.Confirmed;
 import dev.grapevine.protocol.step.Input.Confirm;
 import dev.grapevine.protocol.step.Input.Confirm.What;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.stores.Fixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,7 +45,11 @@ class ConfirmationCoordinatorTest {
     /** Waits for all three; returns the questions, by whom they are put to. */
     private List<Effect.Send> ask(long id, What what) {
         List<Effect> effects = new ArrayList<>();
-        at.core.confirm(new Confirm(id, STORE, present -> 3, false, false, what, LIMIT), MEMBERS, at.now, effects::add);
+        at.core.present(MEMBERS);
+        at.core
+                .quorum
+                .confirmations()
+                .begin(new Confirm(id, STORE, present -> 3, false, false, what, LIMIT), at.now, effects::add);
         return effects.stream()
                 .filter(effect -> effect instanceof Effect.Send send && send.frame() instanceof AppliedQuery)
                 .map(Effect.Send.class::cast)
@@ -61,9 +66,11 @@ class ConfirmationCoordinatorTest {
 
     private List<Effect> answer(Origin from, String store, long number, CausalContext context) {
         List<Effect> effects = new ArrayList<>();
-        at.core.receive(
-                from, new Applied(TypedValue.twin(store), number, CausalContext.EMPTY), MEMBERS, at.now, effect -> {});
-        at.core.receive(from, new Applied(store, number, context), MEMBERS, at.now, effects::add);
+        at.core
+                .quorum
+                .confirmations()
+                .answered(from, new Applied(TypedValue.twin(store), number, CausalContext.EMPTY), at.now, effect -> {});
+        at.core.quorum.confirmations().answered(from, new Applied(store, number, context), at.now, effects::add);
         return effects;
     }
 
@@ -110,7 +117,7 @@ class ConfirmationCoordinatorTest {
         answer(THIRD, STORE, number(questions, THIRD), context(Map.of(SELF, 1L)));
         List<Effect> effects = new ArrayList<>();
         at.pass(Duration.ofSeconds(6));
-        at.core.checkConfirmations(MEMBERS, at.now, effects::add);
+        at.core.quorum.confirmations().check(at.now, effects::add);
         assertThat(effects).contains(new Confirmed(1, Confirmed.Verdict.LATE, Set.of(THIRD), 3));
         assertThat(at.entries()).containsExactly("k=v");
     }

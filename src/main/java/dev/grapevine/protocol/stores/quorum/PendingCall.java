@@ -1,10 +1,11 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.quorum;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Input.Confirm;
 import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.StoreRegistry;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -108,9 +109,10 @@ final class PendingCall {
         DotSet needed = required.get(place.store);
         boolean isNewlyStored = !progress.stored && needed != null && there.containsAll(needed);
         // Only the first answer that qualifies counts, or a busy peer could never be caught up with.
-        if (progress.reported == null
+        boolean isFirstToQualify = progress.reported == null
                 || (recovered && !progress.recovered)
-                || (isNewlyStored && wanted.what() == Confirm.What.WRITTEN_THEN_READ)) {
+                || (isNewlyStored && wanted.what() == Confirm.What.WRITTEN_THEN_READ);
+        if (isFirstToQualify) {
             progress.reported = there;
             progress.recovered = recovered;
             progress.caughtUp = false;

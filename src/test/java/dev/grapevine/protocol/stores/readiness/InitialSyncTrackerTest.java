@@ -1,4 +1,4 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.readiness;
 
 import static dev.grapevine.protocol.stores.Fixture.PEER;
 import static dev.grapevine.protocol.stores.Fixture.THIRD;
@@ -16,7 +16,7 @@ import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.Filling.Stage;
 import dev.grapevine.protocol.step.PeerSearch;
 import dev.grapevine.protocol.step.Time;
-import dev.grapevine.protocol.stores.InitialSyncTracker.Cluster;
+import dev.grapevine.protocol.stores.readiness.InitialSyncTracker.Cluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

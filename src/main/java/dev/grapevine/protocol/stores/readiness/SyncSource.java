@@ -1,10 +1,10 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.readiness;
 
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.StoreList;
 import dev.grapevine.protocol.step.Time;
-import dev.grapevine.protocol.stores.InitialSyncTracker.LocalState;
+import dev.grapevine.protocol.stores.readiness.InitialSyncTracker.LocalState;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -42,7 +42,8 @@ final class SyncSource {
     }
 
     void listed(StoreList next, Time now) {
-        if (list != null && list.lacksData() && !next.lacksData()) {
+        boolean hasCompleted = list != null && list.lacksData() && !next.lacksData();
+        if (hasCompleted) {
             contexts.clear(); // they predate the data that it was waiting for
             lastDigestAt = now.nanos() - QUIET_NANOS;
         }

@@ -1,10 +1,11 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.quorum;
 
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.Input.Confirm;
 import dev.grapevine.protocol.step.Phase;
-import dev.grapevine.protocol.stores.VoterState.Event;
+import dev.grapevine.protocol.stores.Voters;
+import dev.grapevine.protocol.stores.quorum.VoterState.Event;
 import dev.grapevine.protocol.stores.replica.VoterSet;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
 import java.util.HashSet;
@@ -25,14 +26,7 @@ import java.util.function.Predicate;
  * <p>The second sync is counted against the voter set before the slot, so members that join together cannot vouch for
  * each other.
  */
-final class VoterTracker {
-
-    /**
-     * A linked peer whose state is applied here.
-     *
-     * @param censusHash the hash of its census when the sync began; 0 if it has none
-     */
-    record Peer(Origin origin, boolean isRecovered, boolean isRestarted, long censusHash) {}
+final class VoterTracker implements Voters {
 
     private final Origin self;
     private final ClusterView cluster;
@@ -87,8 +81,8 @@ final class VoterTracker {
         return state != VoterState.STARTING;
     }
 
-    /** Returns whether this member has every write that it, or a member whose slot it has, has confirmed. */
-    boolean isRecovered() {
+    @Override
+    public boolean isRecovered() {
         return state == VoterState.VOTING;
     }
 
@@ -101,14 +95,15 @@ final class VoterTracker {
         return census.isRestarted() && !census.hasPredecessor(CensusEntry::counts);
     }
 
-    /** Returns whether this member has synced with a voter, and needs more of them for its own vote. */
-    boolean isJoiningVoters() {
+    @Override
+    public boolean isJoiningVoters() {
         return !isRecovered()
                 && writers.expected() > 0
                 && synced.values().stream().anyMatch(Peer::isRecovered);
     }
 
-    boolean isRestarted() {
+    @Override
+    public boolean isRestarted() {
         return census.isRestarted();
     }
 
@@ -116,9 +111,10 @@ final class VoterTracker {
         return cluster.hasReached(Phase.LEFT);
     }
 
-    void synced(Peer peer) {
-        synced.put(peer.origin, peer);
-        unlinked.remove(peer.origin);
+    @Override
+    public void synced(Peer peer) {
+        synced.put(peer.origin(), peer);
+        unlinked.remove(peer.origin());
         if (state.hasTakenSlot()) {
             evaluate();
         }
@@ -126,10 +122,14 @@ final class VoterTracker {
 
     void linkDown(Origin origin) {
         Peer peer = synced.remove(origin);
-        if (peer != null && !peer.isRecovered && !isRecovered() && isInformed(peer)) {
+        if (peer != null && isFellowStarter(peer)) {
             unlinked.add(origin);
         }
         informed.remove(origin);
+    }
+
+    private boolean isFellowStarter(Peer peer) {
+        return !peer.isRecovered() && !isRecovered() && isInformed(peer);
     }
 
     /** Applies the event that is due. If that takes a slot, the caller must write it to the census in the same step. */
@@ -143,7 +143,7 @@ final class VoterTracker {
             retirement = pending;
             informed.clear();
         }
-        synced.values().stream().filter(this::hasSameCensus).forEach(peer -> informed.add(peer.origin));
+        synced.values().stream().filter(this::hasSameCensus).forEach(peer -> informed.add(peer.origin()));
         unlinked.removeIf(writers::hasEnded);
         met.removeIf(peer -> state.hasTakenSlot() || writers.hasEnded(peer));
 
@@ -181,7 +181,7 @@ final class VoterTracker {
     /** If the previous run was retired or replaced, a member of every majority knows that. */
     private boolean isSlotAvailable() {
         return census.hasPredecessor(CensusEntry::counts)
-                ? census.voters().intersectsEveryMajority(1 + count(peer -> census.hasSlot(peer.origin)))
+                ? census.voters().intersectsEveryMajority(1 + count(peer -> census.hasSlot(peer.origin())))
                 : census.listedVoters() < writers.expected();
     }
 
@@ -203,10 +203,11 @@ final class VoterTracker {
     }
 
     private int syncedVoters(VoterSet voters) {
-        return count(peer -> peer.isRecovered
-                && isInformed(peer)
-                && (!census.isInUse()
-                        || (voters.contains(peer.origin) && census.is(peer.origin, CensusEntry::mayVote))));
+        return count(peer -> peer.isRecovered() && isInformed(peer) && hasVoteIn(voters, peer));
+    }
+
+    private boolean hasVoteIn(VoterSet voters, Peer peer) {
+        return !census.isInUse() || (voters.contains(peer.origin()) && census.is(peer.origin(), CensusEntry::mayVote));
     }
 
     /** Only new members suggest that absent ones have crashed. Those that return suggest a partition. */
@@ -214,17 +215,23 @@ final class VoterTracker {
         boolean mayBeOutvoted = census.isHalfAbsent() || census.hasLostVoter();
         int members = 1
                 + count(peer -> isInformed(peer)
-                        && (!mayBeOutvoted || census.is(peer.origin, entry -> entry.replacement() == null)));
+                        && (!mayBeOutvoted || census.is(peer.origin(), entry -> entry.replacement() == null)));
         int size = (state == VoterState.FOUNDING ? basis : votersOrPresent()).size();
         boolean hasVoter = count(Peer::isRecovered) > 0;
         int known = hasVoter ? knownMembers() : Math.max(knownMembers(), writers.known());
         // While no more members are known than are expected, all majorities are drawn from the same ones.
         boolean isFixed = state == VoterState.FOUNDING && size <= writers.expected();
-        return !(mayBeOutvoted && isReturning())
-                && (state.hasTakenSlot() || members >= census.votersBeforeLoss())
+        boolean mayStandIn = !(mayBeOutvoted && isReturning());
+        boolean coversKnownMembers = isFixed || members >= Math.min(size, known - (hasVoter ? 0 : unlinked.size()));
+        return mayStandIn
+                && restoresSizeBeforeLoss(members)
                 && census.voters().isMajority(members)
                 && members >= VoterSet.majorityOf(Math.min(size, known))
-                && (isFixed || members >= Math.min(size, known - (hasVoter ? 0 : unlinked.size())));
+                && coversKnownMembers;
+    }
+
+    private boolean restoresSizeBeforeLoss(int members) {
+        return state.hasTakenSlot() || members >= census.votersBeforeLoss();
     }
 
     private VoterSet votersOrPresent() {
@@ -242,24 +249,24 @@ final class VoterTracker {
     }
 
     private boolean hasSameCensus(Peer peer) {
-        return peer.censusHash == census.hash();
+        return peer.censusHash() == census.hash();
     }
 
     private boolean isInformed(Peer peer) {
-        return !state.hasTakenSlot() || informed.contains(peer.origin);
+        return !state.hasTakenSlot() || informed.contains(peer.origin());
     }
 
     /** Returns the id of the pending retirement if this member has all that the suspended voter can have confirmed; else 0. */
     long acknowledgedRetirement() {
         VoterSet voters = census.voters();
-        return retirement != 0 && isRecovered() && voters.intersectsEveryMajority(1 + syncedVoters(voters))
-                ? retirement
-                : 0;
+        boolean hasSuspendedVotersWrites =
+                retirement != 0 && isRecovered() && voters.intersectsEveryMajority(1 + syncedVoters(voters));
+        return hasSuspendedVotersWrites ? retirement : 0;
     }
 
     /** Returns whether this member and its synced peers have a majority of the slots. */
     boolean isLinkedToMajority() {
-        return votes() && census.voters().isMajority(1 + count(peer -> census.is(peer.origin, CensusEntry::mayVote)));
+        return votes() && census.voters().isMajority(1 + count(peer -> census.is(peer.origin(), CensusEntry::mayVote)));
     }
 
     /** Returns with how many peers this member has to sync to gain its vote, or to acknowledge a retirement. */
@@ -278,19 +285,19 @@ final class VoterTracker {
         return isRecovered() ? acknowledgedRetirement() != retirement : isReady();
     }
 
-    /** Returns the peers to sync with again, because they may have gained a vote or become informed meanwhile. */
-    List<Origin> worthRescanning() {
+    @Override
+    public List<Origin> worthRescanning() {
         boolean areEnough = state.hasTakenSlot() || census.voters().intersectsEveryMajority(synced.size());
         return isWaiting() && areEnough
                 ? synced.values().stream()
-                        .filter(peer -> !peer.isRecovered || !isInformed(peer))
+                        .filter(peer -> !peer.isRecovered() || !isInformed(peer))
                         .map(Peer::origin)
                         .toList()
                 : List.of();
     }
 
-    /** Returns how many members may hold state, both present and absent. */
-    int knownMembers() {
+    @Override
+    public int knownMembers() {
         return census.holders();
     }
 
@@ -300,7 +307,7 @@ final class VoterTracker {
      * continues without the rest.
      */
     int unaccountedMembers() {
-        if (census.voters().isMajority(count(peer -> census.hasSlot(peer.origin)))) {
+        if (census.voters().isMajority(count(peer -> census.hasSlot(peer.origin())))) {
             return 0;
         }
         int missing = count(Peer::isRestarted) == 0 ? 0 : census.missing();
@@ -311,7 +318,7 @@ final class VoterTracker {
     boolean isRestoredCluster() {
         return !isRecovered()
                 && census.isCopy()
-                && count(peer -> peer.isRestarted || peer.isRecovered) == 0
+                && count(peer -> peer.isRestarted() || peer.isRecovered()) == 0
                 && synced.size() + 1 >= writers.expected();
     }
 
@@ -321,7 +328,7 @@ final class VoterTracker {
             return 0;
         }
         // A restarted peer has no entry until it is ready, and probably stands for an absent run.
-        int starting = count(peer -> peer.isRestarted && census.get(peer.origin) == null);
+        int starting = count(peer -> peer.isRestarted() && census.get(peer.origin()) == null);
         int absent = Math.max(0, census.absentVoters() - starting);
         return starting == 0 && census.mayAbsentBeMajority() ? Math.max(absent, writers.present()) : absent;
     }
@@ -351,7 +358,7 @@ final class VoterTracker {
 
     /** Peers that resume in a vacant slot vote before others have their entries. */
     private boolean knowsEveryVoter() {
-        return count(peer -> peer.isRestarted && !census.hasSlot(peer.origin)) == 0;
+        return count(peer -> peer.isRestarted() && !census.hasSlot(peer.origin())) == 0;
     }
 
     /** Returns whether a peer has left, and no member that is known here could take its slot. */
@@ -405,7 +412,11 @@ final class VoterTracker {
      */
     int needed(Confirm call, Set<Origin> members, boolean isSlotVacant) {
         int needed = call.members().applyAsInt(call.majority() ? census.voters().size() : members.size());
-        if (!hasLeft() || !call.ofAll() || members.contains(self) || (call.majority() && isSlotVacant && keepsSlot())) {
+        boolean countsItself = !hasLeft()
+                || !call.ofAll()
+                || members.contains(self)
+                || (call.majority() && isSlotVacant && keepsSlot());
+        if (countsItself) {
             return needed;
         }
         if (!call.majority()) {
@@ -416,7 +427,8 @@ final class VoterTracker {
         return remaining.size() == 0 ? needed : Math.max(needed, 1 + remaining.majority());
     }
 
-    int majority() {
+    @Override
+    public int majority() {
         return census.voters().majority();
     }
 
@@ -435,7 +447,8 @@ final class VoterTracker {
         return isRecovered() && (censusHash == 0 || (censusHash == census.hash() && mayVote()));
     }
 
-    long censusHash() {
+    @Override
+    public long censusHash() {
         return census.hash();
     }
 
@@ -446,7 +459,8 @@ final class VoterTracker {
     /** A peer that has left or failed does not count, although its link may still be open. */
     private int count(Predicate<Peer> condition) {
         return (int) synced.values().stream()
-                .filter(peer -> condition.test(peer) && writers.isPresent(peer.origin) && !census.hasLeft(peer.origin))
+                .filter(peer ->
+                        condition.test(peer) && writers.isPresent(peer.origin()) && !census.hasLeft(peer.origin()))
                 .count();
     }
 }

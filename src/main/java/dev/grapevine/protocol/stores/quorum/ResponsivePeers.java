@@ -1,10 +1,10 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.quorum;
 
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.Time;
-import dev.grapevine.protocol.stores.PendingCall.Place;
+import dev.grapevine.protocol.stores.quorum.PendingCall.Place;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -1,4 +1,4 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.readiness;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.Siblings;
@@ -6,6 +6,8 @@ import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.LocalWriter;
+import dev.grapevine.protocol.stores.StoreReader;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,11 +25,11 @@ final class EarlyRemovals {
 
     private record Slot(String store, Bytes key) {}
 
-    private final StoreRegistry stores;
+    private final StoreReader stores;
     private final LocalWriter writer;
     private final Map<Slot, Long> removedAt = new LinkedHashMap<>();
 
-    EarlyRemovals(StoreRegistry stores, LocalWriter writer) {
+    EarlyRemovals(StoreReader stores, LocalWriter writer) {
         this.stores = stores;
         this.writer = writer;
     }
@@ -63,8 +65,7 @@ final class EarlyRemovals {
     }
 
     private boolean isOlder(Input.Write removal, long millis) {
-        StoreRegistry.Store store = stores.get(removal.store());
-        Siblings held = store == null ? null : store.replica().map().get(removal.key());
+        Siblings held = stores.held(removal.store()).get(removal.key());
         return held != null && held.winner().stamp().millis() < millis;
     }
 }

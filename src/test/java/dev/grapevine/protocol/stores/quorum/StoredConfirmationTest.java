@@ -1,4 +1,4 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.quorum;
 
 import static dev.grapevine.protocol.stores.Fixture.PEER;
 import static dev.grapevine.protocol.stores.Fixture.SELF;
@@ -22,6 +22,7 @@ import dev.grapevine.protocol.step.Effect.Confirmed.Verdict;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Input.Confirm;
 import dev.grapevine.protocol.step.Input.Confirm.What;
+import dev.grapevine.protocol.stores.Fixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +40,7 @@ class StoredConfirmationTest {
 
     private static Fixture start(boolean confirmsOnDisk) {
         Fixture started = new Fixture(AntiEntropySettings.DEFAULT);
+        started.core.present(MEMBERS);
         started.core.restore(new Input.Restore(List.of(), confirmsOnDisk), started.now, effect -> {});
         started.linkUp(PEER);
         return started;
@@ -54,15 +56,14 @@ class StoredConfirmationTest {
 
     private List<Effect> synced(long position) {
         List<Effect> effects = new ArrayList<>();
-        at.core.synced(position, effects::add);
-        at.core.checkConfirmations(MEMBERS, at.now, effects::add);
+        at.core.quorum.confirmations().synced(position, at.now, effects::add);
         return effects;
     }
 
     private List<Effect> confirm(long id, int members, What what) {
         List<Effect> effects = new ArrayList<>();
         Confirm wanted = new Confirm(id, STORE, present -> members, false, false, what, LIMIT.toNanos());
-        at.core.confirm(wanted, MEMBERS, at.now, effects::add);
+        at.core.quorum.confirmations().begin(wanted, at.now, effects::add);
         return effects;
     }
 
@@ -72,8 +73,10 @@ class StoredConfirmationTest {
         for (int i = 0; i < effects.size(); i++) {
             if (effects.get(i) instanceof Effect.Send send && send.frame() instanceof AppliedQuery query) {
                 CausalContext context = query.store().equals(STORE) ? applied : CausalContext.EMPTY;
-                at.core.receive(
-                        PEER, new Applied(query.store(), query.number(), context), MEMBERS, at.now, effects::add);
+                at.core
+                        .quorum
+                        .confirmations()
+                        .answered(PEER, new Applied(query.store(), query.number(), context), at.now, effects::add);
             }
         }
         return verdicts(effects);
@@ -145,7 +148,7 @@ class StoredConfirmationTest {
         Confirm wanted = new Confirm(1, STORE, present -> 1, false, false, What.WRITTEN, LIMIT.toNanos());
         Input.ConfirmedWrite call =
                 new Input.ConfirmedWrite(bytes("k"), new Input.Update(STORE, held -> List.of()), wanted);
-        at.core.confirm(call, () -> at.write("k", "v"), MEMBERS, at.now, queries::add);
+        at.core.quorum.confirmations().begin(call, () -> at.write("k", "v"), at.now, queries::add);
         assertThat(at.entries()).containsExactly("k=v");
         assertThat(verdicts(queries)).isEmpty();
         assertThat(verdicts(synced(1))).containsExactly(new Confirmed(1, Verdict.DONE, Set.of(), 1));

@@ -1,4 +1,4 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.quorum;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.CausalContext;
@@ -8,14 +8,20 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.AppliedQuery;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.peer.ClusterView;
+import dev.grapevine.protocol.peer.PeerView;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effect.Confirmed.Verdict;
 import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Input.Confirm;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
-import dev.grapevine.protocol.stores.PendingCall.Place;
-import dev.grapevine.protocol.stores.PendingCall.Progress;
+import dev.grapevine.protocol.stores.FrameValidator;
+import dev.grapevine.protocol.stores.LinkDemand;
+import dev.grapevine.protocol.stores.StoreReader;
+import dev.grapevine.protocol.stores.StoreRegistry;
+import dev.grapevine.protocol.stores.quorum.PendingCall.Place;
+import dev.grapevine.protocol.stores.quorum.PendingCall.Progress;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.HashMap;
@@ -41,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * shutdown. Unconfirmed writes thus take effect, in local order. The call fails if catching up then brings another
  * write of the key.
  */
-final class ConfirmationCoordinator {
+public final class ConfirmationCoordinator {
 
     private static final long RETRY_NANOS = 200_000_000L;
 
@@ -65,11 +71,11 @@ final class ConfirmationCoordinator {
     private record Slot(String store, Bytes key) {}
 
     private final ResponsivePeers responsive;
-    final LinkDemand demand;
-
+    private final LinkDemand demand;
+    private final PeerView peers;
     private final StoreRegistry stores;
     private final Collection<Origin> links;
-    private final VoterTracker recovery;
+    private final VoterTracker tracker;
     private final Set<PendingCall> calls = new LinkedHashSet<>();
     private final Map<Place, Query> inFlight = new HashMap<>();
 
@@ -82,21 +88,30 @@ final class ConfirmationCoordinator {
     private long checkedAt;
     private boolean writing;
 
-    ConfirmationCoordinator(StoreRegistry stores, ClusterView cluster, VoterTracker recovery) {
+    ConfirmationCoordinator(StoreRegistry stores, LinkDemand demand, ClusterView cluster, VoterTracker tracker) {
         this.stores = stores;
         this.links = cluster.peers().reachable();
         this.responsive = new ResponsivePeers(cluster);
-        this.demand = new LinkDemand(cluster);
-        this.recovery = recovery;
+        this.demand = demand;
+        this.peers = cluster.peers();
+        this.tracker = tracker;
     }
 
-    boolean isEmpty() {
+    public boolean isEmpty() {
         return calls.isEmpty() && inFlight.isEmpty();
     }
 
-    /** Starts a call; {@code key} and {@code write} are null unless it writes. */
-    void begin(
-            Confirm wanted, @Nullable Bytes key, @Nullable Runnable write, Set<Origin> members, Time now, Effects out) {
+    /** Starts to wait for other members. The outcome is an {@link Effect.Confirmed}. */
+    public void begin(Confirm wanted, Time now, Effects out) {
+        begin(wanted, null, null, now, out);
+    }
+
+    /** Starts a confirmed write. {@code write} applies it, and is run exactly once, in this step or a later one. */
+    public void begin(Input.ConfirmedWrite call, Runnable write, Time now, Effects out) {
+        begin(call.wanted(), call.key(), write, now, out);
+    }
+
+    private void begin(Confirm wanted, @Nullable Bytes key, @Nullable Runnable write, Time now, Effects out) {
         // Only jobs and leases confirm earlier writes, and their stores have no twin.
         boolean isOfMap = key != null
                 || (wanted.what() != Confirm.What.WRITTEN && wanted.what() != Confirm.What.WRITTEN_THEN_READ);
@@ -115,7 +130,7 @@ final class ConfirmationCoordinator {
             call.ordered = true; // it has no read phase
             ask(call, now, out); // even if no peer is awaited, since a prompt answer makes one responsive again
         }
-        if (!advance(call, members, now, out)) {
+        if (!advance(call, now, out)) {
             checkedAt = calls.isEmpty() ? now.nanos() : checkedAt;
             calls.add(call);
             ask(call, now, out);
@@ -123,7 +138,7 @@ final class ConfirmationCoordinator {
     }
 
     /** Applies the pending writes of a key before a later local write of it. */
-    void beforeWrite(String store, Bytes key) {
+    public void beforeWrite(String store, Bytes key) {
         ArrayDeque<PendingCall> earlier = writing || unwritten.isEmpty() ? null : unwritten.get(new Slot(store, key));
         if (earlier != null) {
             write(earlier.getLast());
@@ -131,7 +146,7 @@ final class ConfirmationCoordinator {
     }
 
     /** Applies all pending writes, so that they are handed over. */
-    void flush() {
+    public void flush() {
         calls.forEach(this::write);
     }
 
@@ -155,10 +170,10 @@ final class ConfirmationCoordinator {
     }
 
     /** Answers a peer's query with the store's context. */
-    void answer(Origin from, AppliedQuery query, Time now, Effects out) {
+    public void answer(Origin from, AppliedQuery query, Effects out) {
         CausalContext context = stores.context(query.store());
-        boolean votes = recovery.votesFor(query.census());
-        Applied answer = new Applied(query.store(), query.number(), context, !votes, recovery.isSlotVacant(from));
+        boolean votes = tracker.votesFor(query.census());
+        Applied answer = new Applied(query.store(), query.number(), context, !votes, tracker.isSlotVacant(from));
         Effect.Send send = new Effect.Send(from, Lane.DATA, answer);
         long position = stores.confirmablePosition(query.store());
         if (stores.journal().isConfirmable(position)) {
@@ -168,26 +183,22 @@ final class ConfirmationCoordinator {
         }
     }
 
-    /** Sends the answers whose state has reached the disk. */
-    void synced(long position, Effects out) {
+    /** Sends the answers whose state has reached the disk, and rechecks the calls. */
+    public void synced(long position, Time now, Effects out) {
         stores.journal().synced(position);
         checkedAt -= calls.size() * CHECK_NANOS_PER_CALL; // the next check may be the last before a tick
         while (!held.isEmpty() && held.element().position <= position) {
             out.add(held.remove().send);
         }
+        check(now, out);
     }
 
-    private void sendDigest(Place place, Time now, Effects out) {
-        StoreRegistry.Store store = stores.known(place.store(), now);
-        if (store != null) {
-            store.sync().sendDigest(place.peer(), out);
-        }
-    }
-
-    void answered(Origin from, Applied answer, Set<Origin> members, Time now, Effects out) {
-        if (answer.number() < 1 || answer.number() > lastQuery) {
-            out.add(new Effect.Rejected(
-                    RejectReason.INVALID_RANGE, from, answer.store() + ": unsolicited answer to a confirmation query"));
+    public void answered(Origin from, Applied answer, Time now, Effects out) {
+        String problem = FrameValidator.problem(answer.context());
+        boolean isUnsolicited = answer.number() < 1 || answer.number() > lastQuery;
+        if (problem != null || isUnsolicited) {
+            String reason = Objects.requireNonNullElse(problem, "unsolicited answer to a confirmation query");
+            out.add(new Effect.Rejected(RejectReason.INVALID_RANGE, from, answer.store() + ": " + reason));
             return;
         }
         Place place = new Place(from, answer.store());
@@ -200,7 +211,7 @@ final class ConfirmationCoordinator {
         boolean reading = false;
         for (PendingCall call : calls) {
             if (answer.number() > call.lastEarlierQuery && call.stores.contains(answer.store())) {
-                call.answered(place, there, !answer.recovering() || recovery.isFellowLeaver(from), now);
+                call.answered(place, there, !answer.recovering() || tracker.isFellowLeaver(from), now);
                 call.isSlotVacant &= answer.knowsOnlyVoters() || !call.at(place).recovered;
                 reading |= !call.ordered;
             }
@@ -208,38 +219,39 @@ final class ConfirmationCoordinator {
         if (reading) {
             stores.fetch(from, answer.store(), there, now, out);
         }
-        checkAll(members, now, out);
+        checkAll(now, out);
     }
 
     /**
      * Rechecks the calls after a tick or an applied frame. With many calls most checks are skipped, or a burst would
      * take quadratic time.
      */
-    void check(Set<Origin> members, Time now, Effects out) {
-        if (now.nanos() - checkedAt >= (calls.size() - FEW_CALLS) * CHECK_NANOS_PER_CALL) {
-            checkAll(members, now, out);
+    public void check(Time now, Effects out) {
+        if (!isEmpty() && now.nanos() - checkedAt >= (calls.size() - FEW_CALLS) * CHECK_NANOS_PER_CALL) {
+            checkAll(now, out);
         }
     }
 
-    private void checkAll(Set<Origin> members, Time now, Effects out) {
+    private void checkAll(Time now, Effects out) {
         checkedAt = now.nanos();
         inFlight.values().removeIf(query -> now.nanos() - query.sentAt >= RETRY_NANOS);
-        calls.removeIf(call -> advance(call, members, now, out));
+        calls.removeIf(call -> advance(call, now, out));
         calls.forEach(call -> ask(call, now, out)); // after all writes of this step
     }
 
     /** Returns whether the call has ended. */
-    private boolean advance(PendingCall call, Set<Origin> present, Time now, Effects out) {
+    private boolean advance(PendingCall call, Time now, Effects out) {
+        Set<Origin> present = peers.present().keySet();
         if (call.wanted.what() == Confirm.What.VISIBLE) {
             return advanceVisible(call, present, now, out);
         }
-        call.useCensus(recovery.censusHash(), lastQuery);
+        call.useCensus(tracker.censusHash(), lastQuery);
         long elapsed = now.nanos() - call.startedAt;
-        boolean isAmongLeavers = recovery.isAmongLeavers(call.wanted, present);
+        boolean isAmongLeavers = tracker.isAmongLeavers(call.wanted, present);
         Set<Origin> members = isAmongLeavers ? new LinkedHashSet<>(links) : present;
         int needed = isAmongLeavers
-                ? recovery.neededAmongLeavers(members.size())
-                : recovery.needed(call.wanted, members, call.isSlotVacant);
+                ? tracker.neededAmongLeavers(members.size())
+                : tracker.needed(call.wanted, members, call.isSlotVacant);
         boolean isImpossible = call.wanted.ofAll() && !demand.isPossible(needed - 1);
         if (needed - 1 <= members.size()) { // a minority dials nobody
             demand.add(needed - 1, elapsed);
@@ -247,7 +259,8 @@ final class ConfirmationCoordinator {
         boolean read = call.ordered || hasRead(call, needed, members, elapsed);
         Bytes key = call.key;
         Verdict verdict = null;
-        if (key != null && read && !call.ordered) {
+        boolean endsReadPhase = read && !call.ordered;
+        if (key != null && endsReadPhase) {
             call.ordered = true;
             if (call.write != null) {
                 write(call);
@@ -256,7 +269,7 @@ final class ConfirmationCoordinator {
             } else {
                 call.requireState(stores);
             }
-        } else if (read && !call.ordered && call.wanted.what() == Confirm.What.CONVERGED) {
+        } else if (endsReadPhase && call.wanted.what() == Confirm.What.CONVERGED) {
             call.ordered = true;
             call.requireState(stores); // each peer must also get what the other peers had
         } else if (isImpossible || elapsed >= call.wanted.limit() / 2) {
@@ -265,7 +278,8 @@ final class ConfirmationCoordinator {
         Set<Origin> by = call.peers(members, progress -> key == null ? call.isSatisfied(progress) : progress.stored);
         int votes =
                 key == null ? by.size() : call.peers(members, call::isStored).size();
-        boolean confirmed = read && votes + (call.wanted.majority() && !recovery.votes() ? 0 : 1) >= needed;
+        boolean abstains = call.wanted.majority() && !tracker.votes();
+        boolean confirmed = read && votes + (abstains ? 0 : 1) >= needed;
         if (confirmed && needsSeparateRead(call, needed)) {
             call.restartAsRead(lastQuery);
             return false;
@@ -286,7 +300,7 @@ final class ConfirmationCoordinator {
         Set<Origin> answered = copies == null ? call.peers(members, progress -> progress.caughtUp) : copies;
         boolean lacksVotes = answered.size() + 1 >= needed;
         // The first votes of a cluster take links to all members.
-        boolean needsAll = call.wanted.majority() && (lacksVotes || !recovery.votes());
+        boolean needsAll = call.wanted.majority() && (lacksVotes || !tracker.votes());
         if (!demand.isPossible(needsAll ? members.size() - 1 : Math.min(members.size(), needed - 1))) {
             return Verdict.TOO_MANY_LINKS;
         }
@@ -299,7 +313,8 @@ final class ConfirmationCoordinator {
         for (Origin peer : demand.isPossible(present.size() - 1) ? present : links) {
             for (String store : call.stores) {
                 Place place = new Place(peer, store);
-                if (!call.at(place).stored && present.contains(peer) && responsive.contains(peer, now)) {
+                boolean isAwaited = !call.at(place).stored && present.contains(peer) && responsive.contains(peer, now);
+                if (isAwaited) {
                     if (!isLate) {
                         return false;
                     }
@@ -319,15 +334,15 @@ final class ConfirmationCoordinator {
         return call.wanted.what() == Confirm.What.WRITTEN_THEN_READ
                 && call.wanted.majority()
                 && !call.required.isEmpty()
-                && needed - (recovery.votes() ? 1 : 0) > 1;
+                && needed - (tracker.votes() ? 1 : 0) > 1;
     }
 
     private boolean hasRead(PendingCall call, int needed, Set<Origin> members, long elapsed) {
         call.checkApplied(stores);
-        if (call.wanted.ofAll() && !recovery.isReady()) {
+        if (call.wanted.ofAll() && !tracker.isReady()) {
             return false;
         }
-        int self = recovery.votes() ? 1 : 0;
+        int self = tracker.votes() ? 1 : 0;
         if (call.peers(members, call::isRead).size() + (call.wanted.majority() ? self : 1) >= needed) {
             return true;
         }
@@ -337,7 +352,7 @@ final class ConfirmationCoordinator {
                 && call.peers(members, progress -> progress.caughtUp && progress.recovered)
                                         .size()
                                 + self
-                        >= recovery.majority();
+                        >= tracker.majority();
     }
 
     private void ask(PendingCall call, Time now, Effects out) {
@@ -359,15 +374,16 @@ final class ConfirmationCoordinator {
                 return;
             }
             if (!call.required.isEmpty() && !progress.stored) {
-                sendDigest(place, now, out);
+                stores.sendDigest(place.peer(), place.store(), now, out);
             }
-            StoreRegistry.Store census = stores.get(Census.STORE);
-            if (call.wanted.majority() && !progress.recovered && census != null) {
-                census.sync().requestDigest(place.peer(), out); // the peer may have missed a change, or made one
+            boolean mayHaveOtherCensus = call.wanted.majority() && !progress.recovered;
+            if (mayHaveOtherCensus && stores.isOpen(StoreReader.CENSUS)) {
+                // the peer may have missed a change, or made one
+                stores.requestDigest(place.peer(), StoreReader.CENSUS, now, out);
             }
         }
         inFlight.put(place, new Query(++lastQuery, now.nanos()));
-        AppliedQuery query = new AppliedQuery(place.store(), lastQuery, null, recovery.censusHash());
+        AppliedQuery query = new AppliedQuery(place.store(), lastQuery, null, tracker.censusHash());
         out.add(new Effect.Send(place.peer(), Lane.DATA, query));
     }
 

@@ -1,15 +1,15 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.readiness;
 
-import static dev.grapevine.protocol.stores.ReadinessCondition.ACCEPTED;
-import static dev.grapevine.protocol.stores.ReadinessCondition.COMPLETE_SOURCE;
-import static dev.grapevine.protocol.stores.ReadinessCondition.DATA;
-import static dev.grapevine.protocol.stores.ReadinessCondition.GRACE_PERIOD;
-import static dev.grapevine.protocol.stores.ReadinessCondition.LOST_SOURCE;
-import static dev.grapevine.protocol.stores.ReadinessCondition.MEMBERS;
-import static dev.grapevine.protocol.stores.ReadinessCondition.SEEDS;
-import static dev.grapevine.protocol.stores.ReadinessCondition.STARTED;
-import static dev.grapevine.protocol.stores.ReadinessCondition.STORED_STATE;
-import static dev.grapevine.protocol.stores.ReadinessCondition.VOTE;
+import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.ACCEPTED;
+import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.COMPLETE_SOURCE;
+import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.DATA;
+import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.GRACE_PERIOD;
+import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.LOST_SOURCE;
+import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.MEMBERS;
+import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.SEEDS;
+import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.STARTED;
+import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.STORED_STATE;
+import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.VOTE;
 
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.TypedValue;
@@ -184,7 +184,7 @@ final class InitialSyncTracker {
     /** Records a peer's digest of a store. */
     void digest(Origin from, String store, CausalContext context, Time now) {
         SyncSource peer = peers.get(from);
-        if (peer != null && (reference == null || peer.equals(reference) || peer.list == null)) {
+        if (peer != null && mayBeSource(peer)) {
             peer.digest(store, context, now);
             // A peer with the writes of one that never listed its stores replaces it, as after a restart from storage.
             lost.values()
@@ -192,6 +192,10 @@ final class InitialSyncTracker {
                             && context.runs().get(other.origin) > 0
                             && !stores.hasApplied(store, context));
         }
+    }
+
+    private boolean mayBeSource(SyncSource peer) {
+        return reference == null || peer.equals(reference) || peer.list == null;
     }
 
     /**
@@ -217,10 +221,11 @@ final class InitialSyncTracker {
         if (filling.isReady() && !progress.unmet.isEmpty()) {
             return false;
         }
-        if (progress.unmet.isEmpty()
+        boolean awaitsVote = progress.unmet.isEmpty()
                 && !filling.isReady()
                 && cluster.lacksVote
-                && !hasPassed(VOTE_WAIT, voteFrom, now)) {
+                && !hasPassed(VOTE_WAIT, voteFrom, now);
+        if (awaitsVote) {
             progress.unmet.add(VOTE);
         }
         Filling next = progress.filling(stage(progress.unmet, now));
@@ -251,10 +256,12 @@ final class InitialSyncTracker {
         if (refused || search.pending()) {
             graceFrom = now.nanos(); // a slow first attempt must not use up the time for retries
         }
-        if (refused || (isFirst && search.inconclusive())) {
+        boolean postponesTimeout = refused || (isFirst && search.inconclusive());
+        if (postponesTimeout) {
             timeoutFrom = now.nanos(); // once it is accepted or has its seeds, the node still needs time to sync
         }
-        if (!refused && reference == null && search.pending() && (isFirst || !search.inconclusive())) {
+        boolean awaitsSeeds = !refused && reference == null && search.pending() && (isFirst || !search.inconclusive());
+        if (awaitsSeeds) {
             progress.unmet.add(SEEDS);
         }
         boolean awaitsRetry = search.cached() && !settings.readyGracePeriod().isZero();
@@ -266,7 +273,8 @@ final class InitialSyncTracker {
                 && (peers.isEmpty() || !hasPassed(SEED_DIAL_WAIT, timeoutFrom, now))
                 && !hasPassed(settings.readyGracePeriod(), timeoutFrom, now)
                 && !hasPassed(settings.readyTimeout(), timeoutFrom, now);
-        if (isFirst && !refused && (retries || awaitsDial)) {
+        boolean isInGracePeriod = isFirst && !refused && (retries || awaitsDial);
+        if (isInGracePeriod) {
             progress.unmet.add(GRACE_PERIOD);
         }
     }
@@ -283,7 +291,8 @@ final class InitialSyncTracker {
     private void checkData(Cluster cluster, Progress progress, Time now) {
         sources().forEach(peer -> {
             // A missing list is not awaited once the peer is quiet, and its members and stores are known.
-            if (peer.list == null && !(peer.isQuiet(now) && cluster.knowsAllOf.test(peer.origin))) {
+            boolean awaitsList = peer.list == null && !(peer.isQuiet(now) && cluster.knowsAllOf.test(peer.origin));
+            if (awaitsList) {
                 progress.add(DATA, "the stores of " + peer.origin);
             }
             peer.owed(stores).forEach(held -> progress.add(DATA, held));
@@ -323,11 +332,15 @@ final class InitialSyncTracker {
             return Stage.FILLED;
         } else if (conditions.contains(ACCEPTED)) {
             return Stage.SEEKING;
-        } else if (!conditions.contains(VOTE)
-                && (isHopeless(conditions) || hasPassed(settings.readyTimeout(), timeoutFrom, now))) {
+        } else if (givesUp(conditions, now)) {
             return Stage.TIMED_OUT;
         }
         return peers.isEmpty() && lost.isEmpty() && !conditions.contains(STORED_STATE) ? Stage.SEEKING : Stage.FILLING;
+    }
+
+    private boolean givesUp(Set<ReadinessCondition> conditions, Time now) {
+        return !conditions.contains(VOTE)
+                && (isHopeless(conditions) || hasPassed(settings.readyTimeout(), timeoutFrom, now));
     }
 
     /** Returns whether all that is missing is with peers that have ended, or was already awaited in vain by another. */

@@ -1,8 +1,9 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.protocol.frame.Operation;
+import dev.grapevine.protocol.stores.StoreReader;
 import dev.grapevine.storage.log.GoldenDirectory;
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
@@ -13,7 +14,7 @@ class GoldenCensusTest {
 
     @Test
     void theStoredCensusHasTheVotersWithTheirDirectoriesAndAbsences() throws IOException {
-        assertThat(GoldenDirectory.RELEASE_0_4.writes(Census.STORE))
+        assertThat(GoldenDirectory.RELEASE_0_4.writes(StoreReader.CENSUS))
                 .map(GoldenCensusTest::describe)
                 .containsExactlyInAnyOrder(
                         "entry b617e375 RUNNING voter=true directory=6721ea09966e907f/f626878ae42a70fb since=0",
@@ -25,7 +26,7 @@ class GoldenCensusTest {
 
     @Test
     void votersKeepTheRetirementThatTheyAcknowledged() throws IOException {
-        assertThat(GoldenDirectory.RELEASE_0_5.writes(Census.STORE))
+        assertThat(GoldenDirectory.RELEASE_0_5.writes(StoreReader.CENSUS))
                 .map(write -> CensusEntry.decode(write.key(), write.value()).retirement())
                 .containsExactlyInAnyOrder(0x56d242e63a5589c1L, 0x56d242e63a5589c1L, 0L, 0L, 0L);
     }

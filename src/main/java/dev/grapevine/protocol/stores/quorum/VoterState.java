@@ -1,4 +1,4 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.quorum;
 
 /** A member's progress toward a vote. {@link VoterTracker} decides when an event occurs. */
 enum VoterState {

@@ -1,4 +1,4 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.quorum;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.Sibling;
@@ -9,7 +9,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.DirectoryId;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Time;
-import dev.grapevine.protocol.stores.CensusEntry.Status;
+import dev.grapevine.protocol.stores.quorum.CensusEntry.Status;
 import dev.grapevine.protocol.stores.replica.DeadMembers;
 import dev.grapevine.protocol.stores.replica.VoterSet;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
@@ -36,10 +36,7 @@ import org.jspecify.annotations.Nullable;
  * is persisted like any other, so a directory names the members that outlived it (Skeen, "Determining the Last Process
  * to Fail", 1985).
  */
-public final class Census {
-
-    /** The name of the store. */
-    public static final String STORE = "grapevine.replicas";
+final class Census {
 
     private final Origin self;
     private final WriterRegistry writers;

@@ -1,4 +1,4 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,6 +14,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.DirectoryId;
 import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.Voters;
 import dev.grapevine.protocol.stores.replica.DeadMembers;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
 import java.util.List;
@@ -235,7 +236,7 @@ class VoterTrackerTest {
 
     private void sync(int... numbers) {
         for (int number : numbers) {
-            tracker.synced(new VoterTracker.Peer(member(number), true, false, census.hash()));
+            tracker.synced(new Voters.Peer(member(number), true, false, census.hash()));
         }
         pass(1);
     }

@@ -1,0 +1,171 @@
+package dev.grapevine.protocol.stores.quorum;
+
+import dev.grapevine.membership.MemberStatus;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.peer.ClusterView;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.AntiEntropyCore;
+import dev.grapevine.protocol.stores.StoreReader;
+import dev.grapevine.protocol.stores.StoreRegistry;
+import dev.grapevine.protocol.stores.Voters;
+import dev.grapevine.protocol.stores.replica.WriterRegistry;
+import java.util.List;
+
+/**
+ * The protocol core of majorities. It owns the {@link Census}, this member's vote and the calls that wait for other members.
+ *
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>A member does not vote before its initial sync has brought the data, or has timed out.
+ *   <li>A slot is written to the census in the step that takes it.
+ *   <li>A peer's vote counts only under the census with which it was requested.
+ *   <li>An absent voter is reported in the step that removes the member, so that the quorum never
+ *       counts a smaller cluster.
+ * </ul>
+ */
+public final class QuorumCore {
+
+    /** How many times longer than a call a vote may take before further peers are dialled. */
+    private static final int VOTE_PATIENCE = 8;
+
+    /** The rest of the node. */
+    public interface Node {
+
+        /** Applies and spreads local writes. */
+        void apply(String store, List<Input.Write> writes, Time now);
+
+        /** Returns whether readiness waits for members that may have the stored state. */
+        boolean awaitsStoredState();
+    }
+
+    private final AntiEntropyCore stores;
+    private final Node node;
+    private final List<Origin> links;
+    private final Census census;
+    private final CensusWriter censusWriter;
+    private final VoterTracker voters;
+    private final ConfirmationCoordinator confirmations;
+    private Effect.AbsenceChanged absence = Effect.AbsenceChanged.NONE;
+    private long voteWaitFrom;
+
+    public QuorumCore(Origin self, ClusterView cluster, AntiEntropyCore stores, Node node, Time now) {
+        this.stores = stores;
+        this.node = node;
+        this.links = cluster.peers().reachable();
+        StoreRegistry registry = stores.registry();
+        WriterRegistry writers = stores.writers();
+        this.census = new Census(
+                self, writers, stores.absentees(), () -> registry.entries(StoreReader.CENSUS), this::isSyncing, now);
+        this.voters = new VoterTracker(self, cluster, writers, census);
+        this.censusWriter = new CensusWriter(self, census, voters, writers, links, now);
+        this.confirmations = new ConfirmationCoordinator(registry, stores.linkDemand(), cluster, voters);
+        this.voteWaitFrom = now.nanos();
+    }
+
+    public Voters voters() {
+        return voters;
+    }
+
+    public ConfirmationCoordinator confirmations() {
+        return confirmations;
+    }
+
+    /** Records the directory whose stores have just been restored. */
+    public void restored(Input.Restore restore) {
+        census.restored(restore);
+    }
+
+    /** Records that the initial sync no longer waits for data, so that this member may seek its vote. */
+    public void dataArrived() {
+        if (!voters.isReady()) {
+            voters.ready();
+        }
+    }
+
+    public void linkUp(Origin peer) {
+        voters.linked(peer);
+    }
+
+    public void linkDown(Origin peer) {
+        confirmations.linkDown(peer);
+        voters.linkDown(peer);
+    }
+
+    /** Handles a change of a member's status, and passes it to the stores: the census must see it before they do. */
+    public void memberChanged(Origin member, MemberStatus status, Time now, Effects out) {
+        census.memberChanged(member, status, now);
+        stores.memberChanged(member, status, now);
+        boolean mayChangeAbsence = !status.isPresent() || absence.voters() > 0;
+        if (mayChangeAbsence) {
+            reportAbsence(out);
+        }
+    }
+
+    /** Tells the stores, ahead of their tick, which expired values an absent member may have renewed. */
+    public void protectRenewals(Time now) {
+        stores.writers().tick(now, census.renewalHorizon(), census.isMinority(), isSyncing());
+    }
+
+    /** Advances this member's vote, and maintains the census. */
+    public void tick(Time now, Effects out) {
+        List<Input.Write> writes = censusWriter.tick(now);
+        int peers = Math.max(voters.neededPeers(), censusWriter.isRetiring() ? voters.majority() : 0);
+        voteWaitFrom = peers == 0 ? now.nanos() : voteWaitFrom;
+        stores.linkDemand().add(peers, (now.nanos() - voteWaitFrom) / VOTE_PATIENCE);
+        write(writes, now, out);
+        reportAbsence(out);
+    }
+
+    /** Records this member's leave in the census. */
+    public void leave(Time now, Effects out) {
+        links.forEach(voters::linked);
+        voters.leave();
+        write(censusWriter.leave(now), now, out);
+    }
+
+    /** Retires all absent voters without a majority, and returns their number. */
+    public int retireAbsent(Time now, Effects out) {
+        List<Input.Write> writes = censusWriter.retireAbsent();
+        write(writes, now, out);
+        reportAbsence(out);
+        return writes.size();
+    }
+
+    /** Returns how many more of the expected members may have stored state that this one lacks. */
+    public int awaitedMembers(boolean hasReadyPeer) {
+        boolean lacksState = stores.writers().expected() > 0 && census.lacksStoredState(hasReadyPeer);
+        return lacksState ? voters.unaccountedMembers() : 0;
+    }
+
+    /** Returns whether this member is expected to vote and has peers, but no vote. */
+    public boolean lacksVote() {
+        return stores.writers().expected() > 0 && !links.isEmpty() && !voters.votes();
+    }
+
+    private boolean isSyncing() {
+        return !stores.inventories().isIdle();
+    }
+
+    private void write(List<Input.Write> writes, Time now, Effects out) {
+        if (!writes.isEmpty()) {
+            node.apply(StoreReader.CENSUS, writes, now);
+            stores.inventories().rescan(now, out);
+            confirmations.check(now, out);
+        }
+    }
+
+    private void reportAbsence(Effects out) {
+        Effect.AbsenceChanged current = new Effect.AbsenceChanged(
+                voters.opposingMembers(),
+                census.mayBeStale(),
+                node.awaitsStoredState() ? voters.unaccountedMembers() : 0);
+        if (!current.equals(absence)) {
+            absence = current;
+            out.add(current);
+        }
+    }
+}
