@@ -20,9 +20,8 @@ import dev.grapevine.protocol.topics.DisseminationCore;
 import java.util.random.RandomGenerator;
 
 /**
- * Creates and holds the parts of one member's protocol. The cores do not know each other: they read the
- * {@link ClusterView} and emit effects. The coordinators of this package pass events between them. Only the quorum and
- * readiness are layered on another core, the stores.
+ * Creates and holds the parts of one member's protocol. The cores read the {@link ClusterView} and emit effects, and
+ * the coordinators of this package pass events between them.
  */
 final class Cores {
 
