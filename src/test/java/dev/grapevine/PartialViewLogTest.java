@@ -47,7 +47,7 @@ class PartialViewLogTest {
     void aClusterThatStaysAFullMeshLogsNoMode() {
         start(3, 2).awaitMembership(LIMIT);
 
-        assertThat(lines("joined")).isNotEmpty();
+        assertThat(lines("connected to other members")).isNotEmpty();
         assertThat(lines("full mesh")).isEmpty();
     }
 
