@@ -78,8 +78,10 @@ final class PeerCoordinator implements RelayRouter.Listener {
 
     /** Ends the calls on a link that both sides have released, because it closes within a second. */
     void linkReleased(Origin peer) {
-        peers.markClosing(peer);
-        cores.calls.linkDown(peer);
+        if (!peers.isRelayed(peer)) { // a route outlasts the link
+            peers.markClosing(peer);
+            cores.calls.linkDown(peer);
+        }
     }
 
     void linkDown(Input.LinkDown down, Time now) {
