@@ -156,7 +156,7 @@ public final class InboundStream extends KnownStream {
     }
 
     /** Returns whether a range may have been requested. */
-    boolean mayLack(Range range) {
+    public boolean mayLack(Range range) {
         return Limits.isRange(range.from(), range.to())
                 && range.to() <= knownLast
                 && (isOpen() || !large.within(range).isEmpty());
