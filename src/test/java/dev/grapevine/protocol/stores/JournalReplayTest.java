@@ -124,7 +124,7 @@ class JournalReplayTest {
             cluster.restart(2, backup);
             cluster.net.write(2, "under a pruned epoch", "v");
             cluster.net.linkAll();
-            cluster.run(10_000);
+            cluster.run(25_000); // with equal entries, the floor follows in idle rounds, up to 12.5 s apart
             assertThat(cluster.floor(2)).isEqualTo(cluster.floor(0));
         });
         assertHappened(clusters, ProtocolEvent.STATE_TRANSFERRED);
