@@ -12,6 +12,11 @@ public record HybridTimestamp(long millis, int counter) implements Comparable<Hy
     /** A timestamp that precedes all that a clock issues. */
     public static final HybridTimestamp ZERO = new HybridTimestamp(0, 0);
 
+    /** Returns the later of the two. */
+    public HybridTimestamp max(HybridTimestamp other) {
+        return compareTo(other) >= 0 ? this : other;
+    }
+
     @Override
     public int compareTo(HybridTimestamp other) {
         int byMillis = Long.compare(millis, other.millis);

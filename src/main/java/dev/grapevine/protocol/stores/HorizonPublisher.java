@@ -91,10 +91,9 @@ final class HorizonPublisher {
         if (tombstones.isFilling()) {
             stores.all().stream()
                     .filter(store -> !store.replica().name().equals(HorizonTable.STORE))
-                    .forEach(store -> stores.outdatedHorizons()
-                            .addAll(store.replica().dots().used()));
+                    .forEach(store -> store.replica().dots().used().forEach(stores::outdateHorizon));
             if (horizons.of(stores.writer()) != null) {
-                stores.outdatedHorizons().add(stores.writer());
+                stores.outdateHorizon(stores.writer(), HybridTimestamp.ZERO);
             }
             publish(now, out);
         }
@@ -110,12 +109,12 @@ final class HorizonPublisher {
                 writes.put(Horizon.key(origin), next.toBytes());
             }
         });
-        for (Origin own : stores.outdatedHorizons()) {
-            Horizon next = current(own, now);
+        stores.outdatedHorizons().forEach((own, written) -> {
+            Horizon next = current(own, written, now);
             if (next.except().size() <= Horizon.MAX_EXCEPTIONS) { // otherwise its tombstones are kept
                 writes.put(Horizon.key(own), next.toBytes());
             }
-        }
+        });
         stores.outdatedHorizons().clear();
         tombstones.published();
         long bytes = writes.values().stream()
@@ -127,23 +126,23 @@ final class HorizonPublisher {
     }
 
     /** A store that is not open here is empty, and has applied all of this member's writes. */
-    private Horizon current(Origin own, Time now) {
+    private Horizon current(Origin own, HybridTimestamp written, Time now) {
+        // The clock may have been set back behind a write or an earlier horizon.
+        HybridTimestamp upTo = clock.now(now.wallMillis()).max(written);
         Map<Long, Long> except = new TreeMap<>();
         for (Store store : stores.all()) {
             String name = store.replica().name();
             DotGenerator dots = store.replica().dots();
-            boolean mayHoldWrites = dots.used().contains(own)
+            boolean mayHoldWrites = dots.used().containsKey(own)
                     || (!cluster.hasReached(Phase.HANDING_OVER)
                             && dots.last().origin().equals(own));
             if (mayHoldWrites && !name.equals(HorizonTable.STORE)) {
                 except.put(Horizon.hash(name), store.replica().map().context().run(own));
+                upTo = upTo.max(dots.used().getOrDefault(own, upTo));
             }
         }
-        HybridTimestamp upTo = clock.now(now.wallMillis());
         Horizon before = horizons.of(own);
-        if (before != null && before.upTo().compareTo(upTo) > 0) {
-            upTo = before.upTo(); // the clock was set back
-        }
+        upTo = before == null ? upTo : upTo.max(before.upTo());
         return new Horizon(upTo, cluster.hasReached(Phase.HANDING_OVER) || !own.equals(stores.writer()), except);
     }
 }

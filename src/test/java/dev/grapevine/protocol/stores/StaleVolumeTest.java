@@ -10,6 +10,7 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.protocol.stores.replica.HorizonTable;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -135,6 +136,19 @@ class StaleVolumeTest {
             churn(40, 0, 1, 2);
         }
         assertThat(isKnown(0, "long job 0/0")).isFalse();
+        start(3, volume);
+        heal();
+        assertEverywhere(FLAG, Map.of());
+    }
+
+    @Test
+    void anEntryFromBeforeTheClockWasSetBackStaysRemoved() {
+        List<StoredState> volume = removeFlagAfterStopOf3(0);
+        Arrays.fill(net.skewMillis, -3_600_000);
+        churn(300, 0, 1, 2);
+        Arrays.fill(net.skewMillis, 0);
+        churn(300, 0, 1, 2);
+        assertThat(isKnown(0, FLAG)).isFalse();
         start(3, volume);
         heal();
         assertEverywhere(FLAG, Map.of());

@@ -7,8 +7,9 @@ import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Time;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** Issues the dots of this member's operations in one store. */
 public final class DotGenerator {
@@ -21,8 +22,11 @@ public final class DotGenerator {
     /** The origin that this member writes as. It changes when it was pruned, or the clock is behind its horizon. */
     private Origin writer;
 
-    /** The origins of the dots issued since the store was opened. */
-    private final List<Origin> used = new ArrayList<>(0);
+    /** The origins of the dots issued since the store was opened, each with its highest timestamp. */
+    private final Map<Origin, HybridTimestamp> used = new TreeMap<>();
+
+    /** The entry of the current writer, which is kept outside the map so that a write needs no lookup. */
+    private @Nullable HybridTimestamp highest;
 
     private long counter;
 
@@ -53,22 +57,29 @@ public final class DotGenerator {
         return new Dot(writer, heard);
     }
 
-    public List<Origin> used() {
+    public Map<Origin, HybridTimestamp> used() {
+        recordUse();
         return used;
+    }
+
+    private void recordUse() {
+        if (highest != null) {
+            used.put(writer, highest);
+        }
     }
 
     /** Issues the dot of an operation with the given timestamp. */
     Dot next(HybridTimestamp stamp, HybridClock clock, Time now) {
         // In both cases, other members would take the write for a removed one.
         while (context.hasPruned(writer) || horizons.reaches(writer, stamp)) {
+            recordUse();
+            highest = null;
             writer = context.successor(writer, clock.now(now.wallMillis()).millis());
             counter = 0;
             replicated = 0;
             heard = 0;
         }
-        if (used.isEmpty() || counter == 0) {
-            used.add(writer);
-        }
+        highest = highest == null ? stamp : highest.max(stamp);
         return new Dot(writer, ++counter);
     }
 
