@@ -40,6 +40,13 @@ final class HorizonPublisher {
     private final HorizonTable horizons;
     private final LocalWriter writer;
     private final HybridClock clock;
+
+    /**
+     * The timestamp that the open horizon must reach when it closes. Until then it follows the clock, because a horizon
+     * ahead of the clock forces a new epoch.
+     */
+    private final Map<Origin, HybridTimestamp> highestWrites = new TreeMap<>();
+
     private long pausedUntil;
 
     HorizonPublisher(
@@ -127,8 +134,7 @@ final class HorizonPublisher {
 
     /** A store that is not open here is empty, and has applied all of this member's writes. */
     private Horizon current(Origin own, HybridTimestamp written, Time now) {
-        // The clock may have been set back behind a write or an earlier horizon.
-        HybridTimestamp upTo = clock.now(now.wallMillis()).max(written);
+        HybridTimestamp highest = written.max(highestWrites.getOrDefault(own, written));
         Map<Long, Long> except = new TreeMap<>();
         for (Store store : stores.all()) {
             String name = store.replica().name();
@@ -138,11 +144,17 @@ final class HorizonPublisher {
                             && dots.last().origin().equals(own));
             if (mayHoldWrites && !name.equals(HorizonTable.STORE)) {
                 except.put(Horizon.hash(name), store.replica().map().context().run(own));
-                upTo = upTo.max(dots.used().getOrDefault(own, upTo));
+                highest = highest.max(dots.used().getOrDefault(own, highest));
             }
         }
+        HybridTimestamp upTo = clock.now(now.wallMillis());
         Horizon before = horizons.of(own);
-        upTo = before == null ? upTo : upTo.max(before.upTo());
-        return new Horizon(upTo, cluster.hasReached(Phase.HANDING_OVER) || !own.equals(stores.writer()), except);
+        upTo = before == null ? upTo : upTo.max(before.upTo()); // the clock may have been set back
+        if (cluster.hasReached(Phase.HANDING_OVER) || !own.equals(stores.writer())) {
+            highestWrites.remove(own);
+            return new Horizon(upTo.max(highest), true, except);
+        }
+        highestWrites.put(own, highest);
+        return new Horizon(upTo, false, except);
     }
 }
