@@ -12,7 +12,12 @@ public record HybridTimestamp(long millis, int counter) implements Comparable<Hy
     /** A timestamp that precedes all that a clock issues. */
     public static final HybridTimestamp ZERO = new HybridTimestamp(0, 0);
 
-    /** Returns the later of the two. */
+    /**
+     * Returns the later of two timestamps.
+     *
+     * @param other the timestamp to compare with this one
+     * @return the later one
+     */
     public HybridTimestamp max(HybridTimestamp other) {
         return compareTo(other) >= 0 ? this : other;
     }
