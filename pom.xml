@@ -628,6 +628,7 @@
           <includeJUnit5Engines>junit-jupiter</includeJUnit5Engines>
           <systemPropertyVariables>
             <grapevine.full>${grapevine.full}</grapevine.full>
+            <grapevine.checkInvariants>true</grapevine.checkInvariants>
             <grapevine.released.jars>${grapevine.released.jars}</grapevine.released.jars>
             <!-- Otherwise every Spring web application waits two seconds when it closes. Nodes do not use this setting. -->
             <reactor.netty.ioShutdownQuietPeriod>0</reactor.netty.ioShutdownQuietPeriod>

@@ -128,7 +128,7 @@ final class PeerCoordinator implements RelayRouter.Listener {
         Time now = cores.step.now();
         Origin peer = change.peer();
         peers.setHealth(peer, change.state());
-        cores.storeCoordinator.replan(); // a route may open or close
+        cores.scheduler.touchAll();
         out.add(change);
         cores.overlay.setStalled(peer, change.isStalled(), now, out);
         cores.relays.linkChanged(change, now);
@@ -181,7 +181,8 @@ final class PeerCoordinator implements RelayRouter.Listener {
 
     void statusChanged(Effect.MemberChanged changed, Time now) {
         Origin origin = changed.member().origin();
-        cores.topics.resize(peers.present().size());
+        cores.scheduler.touchAll();
+cores.topics.resize(peers.present().size());
         cores.topics.memberChanged(changed.member(), changed.status(), now, out);
         boolean isGone = !changed.status().isPresent() && !peers.isLinked(origin) && !cores.relays.isDeparting(origin);
         if (isGone) {

@@ -17,9 +17,6 @@ final class StoreCoordinator implements AntiEntropyCore.Listener, QuorumCore.Nod
 
     private final Cores cores;
 
-    /** When the stores need a tick, or null if they may have changed. Asking visits all of them, which no message should pay for. */
-    private @Nullable Long dueAt;
-
     private boolean isStoring;
 
     StoreCoordinator(Cores cores) {
@@ -88,16 +85,7 @@ final class StoreCoordinator implements AntiEntropyCore.Listener, QuorumCore.Nod
         return !isStoring && cores.stores.registry().hasData();
     }
 
-    /** Records that the stores may have changed. */
-    void replan() {
-        dueAt = null;
-    }
-
-    long untilTick(long max, Time now) {
-        if (dueAt == null) {
-            boolean isWaiting = !cores.quorum.confirmations().isEmpty() || cores.readiness.isInInitialSync();
-            dueAt = now.nanos() + (isWaiting ? 0 : Math.min(max, cores.stores.untilTick(now)));
-        }
-        return dueAt - now.nanos();
+    long untilTick(Time now) {
+        return cores.quorum.confirmations().isEmpty() ? cores.stores.untilTick(now) : 0;
     }
 }

@@ -168,10 +168,7 @@ public final class LinkMonitor {
     /** Pings a linked peer soon. */
     public void check(Origin origin) {
         Peer peer = peers.get(origin);
-        if (peer != null) {
-            peer.pings.use();
-            plan(peer);
-        }
+        if (peer != null && peer.pings.use()) { plan(peer); }
     }
 
     /** Records that a peer's link is delivering a backlog. */
@@ -258,7 +255,7 @@ public final class LinkMonitor {
 
     private void plan(Peer peer) {
         long wait = peer.pings.untilPing(pingInterval(), now);
-        if (peer.isLinked() && wait != Long.MAX_VALUE) {
+        if (wait != Long.MAX_VALUE && peer.isLinked()) {
             isAwaiting |= peer.pings.isAwaiting();
             dueAt = Math.min(dueAt, now + (isAwaiting ? Math.min(wait, PingTracker.RETRY_NANOS) : wait));
         }

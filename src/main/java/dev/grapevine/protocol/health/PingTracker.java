@@ -67,10 +67,8 @@ final class PingTracker {
         probationEnd = Math.max(probationEnd, now + PROBATION_NANOS);
     }
 
-    /** Asks for a ping, because something depends on the link. */
-    void use() {
-        isUsed = true;
-    }
+    /** Asks for a ping, because something depends on the link. Returns false if one is already asked for. */
+boolean use() { boolean isNew = !isUsed; isUsed = true; return isNew; }
 
     void pinged(long sequence, long now) {
         if (awaited == NONE) {

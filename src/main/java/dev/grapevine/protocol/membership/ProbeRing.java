@@ -41,7 +41,8 @@ final class ProbeRing {
     void remove(Origin member) {
         gone.add(member);
         if (2 * gone.size() > ring.size()) {
-            sweep(); // a ring may be updated for a long time without next() being called
+next -= (int) ring.subList(0, next).stream().filter(gone::contains).count();
+ sweep(); // a ring may be updated for a long time without next() being called
         }
     }
 
@@ -51,10 +52,7 @@ final class ProbeRing {
     }
 
     private void sweep() {
-        int had = (int) ring.subList(0, next).stream().filter(gone::contains).count();
-        ring.removeAll(gone);
-        gone.clear();
-        next -= had;
+        ring.removeAll(gone); gone.clear();
     }
 
     @Nullable Origin next() {

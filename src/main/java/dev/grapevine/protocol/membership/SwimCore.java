@@ -246,6 +246,11 @@ public final class SwimCore implements MemberView {
         sender.flush(step);
     }
 
+/** Takes a tick that only other cores needed as evidence that the node is running, or has just been paused. */
+public void skipTick(Time now, Effects out) {
+pauseDetector.ticked(beginStep(now, out).now());
+}
+
     /**
      * Returns the maximum delay until the next tick. A tick is due immediately while a suspicion, rumor, transfer or
      * leave is in progress, or the node receives nothing. Otherwise it is due when a probe starts or advances. Periodic
@@ -493,7 +498,7 @@ public final class SwimCore implements MemberView {
      * @return false while any member is suspected
      */
     public boolean isCalm() {
-        return view.suspects().isEmpty();
+        return !table.hasSuspects();
     }
 
     /**
