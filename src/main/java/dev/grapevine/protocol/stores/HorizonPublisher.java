@@ -76,7 +76,7 @@ final class HorizonPublisher {
         tombstones.reconsider(changed);
         for (Store store : stores.all()) {
             if (store.replica().removeRevived(changed, now, out)) {
-                store.sync().changed(now);
+                stores.written(store, now);
             }
         }
     }
@@ -97,7 +97,7 @@ final class HorizonPublisher {
     void stop(Time now, Effects out) {
         if (tombstones.isFilling()) {
             stores.all().stream()
-                    .filter(store -> !store.replica().name().equals(HorizonTable.STORE))
+                    .filter(store -> !store.name().equals(HorizonTable.STORE))
                     .forEach(store -> store.replica().dots().used().forEach(stores::outdateHorizon));
             if (horizons.of(stores.writer()) != null) {
                 stores.outdateHorizon(stores.writer(), HybridTimestamp.ZERO);
@@ -137,7 +137,7 @@ final class HorizonPublisher {
         HybridTimestamp highest = written.max(highestWrites.getOrDefault(own, written));
         Map<Long, Long> except = new TreeMap<>();
         for (Store store : stores.all()) {
-            String name = store.replica().name();
+            String name = store.name();
             DotGenerator dots = store.replica().dots();
             boolean mayHoldWrites = dots.used().containsKey(own)
                     || (!cluster.hasReached(Phase.HANDING_OVER)

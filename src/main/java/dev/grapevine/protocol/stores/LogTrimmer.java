@@ -89,6 +89,16 @@ final class LogTrimmer {
         }
     }
 
+    /** Returns the nanoseconds until the next trim or request. A small log is checked again, as others may have grown. */
+    long untilDue(long unchangedNanos, Time now) {
+        long untilOld = RETENTION_NANOS - unchangedNanos % RETENTION_NANOS;
+        if (mark == null) {
+            return log.bytes() == 0 ? StoreAgenda.FAR_NANOS : untilOld;
+        }
+        long untilRequest = Math.max(nextRequest - now.nanos(), retainUntil - now.nanos());
+        return Math.min(Math.min(untilOld, untilRequest), mark.at + RETENTION_NANOS - now.nanos());
+    }
+
     private boolean isConfirmed(Mark current, Time now) {
         return current.unconfirmed.isEmpty() && now.nanos() - retainUntil >= 0;
     }

@@ -175,6 +175,10 @@ final class OutgoingTransfers {
                 request.store(), request.session(), from, to, Collections.unmodifiableList(entries), state.context());
     }
 
+    boolean isEmpty() {
+        return sessions.isEmpty();
+    }
+
     void end(Origin peer) {
         sessions.remove(peer);
     }

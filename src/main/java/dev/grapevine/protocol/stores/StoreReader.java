@@ -29,8 +29,8 @@ public interface StoreReader {
     /** Returns the heap of the state that is being received, and is not in a store yet. */
     long stagedBytes();
 
-    /** Visits the names of the open stores. */
-    void forEachStore(Consumer<String> visitor);
+    /** Visits the stores that may have changed or closed since the last call; at the first call, the open ones. */
+    void forEachChangedStore(Consumer<String> visitor);
 
     /**
      * Visits the visible entries of a store in key order; none if there is no such store.

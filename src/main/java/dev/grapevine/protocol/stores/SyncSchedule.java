@@ -14,6 +14,7 @@ final class SyncSchedule {
     private final long longest;
     private long interval;
     private long next;
+    private long resetAt;
     private boolean active = true;
 
     SyncSchedule(AntiEntropySettings settings, RandomGenerator random, Time now) {
@@ -22,6 +23,7 @@ final class SyncSchedule {
         this.longest = settings.maxSyncInterval().toNanos();
         this.interval = shortest;
         this.next = now.nanos();
+        this.resetAt = now.nanos();
     }
 
     /** Returns whether nothing has changed since the last round. */
@@ -29,8 +31,12 @@ final class SyncSchedule {
         return !active;
     }
 
-    boolean isDue(Time now) {
-        return now.nanos() - next >= 0;
+    boolean wasJustReset(Time now) {
+        return now.nanos() - resetAt < shortest;
+    }
+
+    long untilDue(Time now) {
+        return next - now.nanos();
     }
 
     /** Records a round, and doubles the interval if nothing has changed since the previous one. */
@@ -43,6 +49,7 @@ final class SyncSchedule {
     /** Resets the backoff after a change or a detected difference. */
     void resetBackoff(Time now) {
         active = true;
+        resetAt = now.nanos();
         if (next - now.nanos() > shortest + shortest / 4) {
             next = now.nanos() + jittered(shortest);
         }
@@ -51,6 +58,7 @@ final class SyncSchedule {
     /** Makes the next round due immediately, because a difference is known and only needs a peer. */
     void scheduleNow(Time now) {
         active = true;
+        resetAt = now.nanos();
         next = now.nanos();
     }
 

@@ -73,7 +73,7 @@ final class NodeLoop {
         node.views().setBadLinksSource(core::badLinks);
         links.setPublishCapacity(core.publishCapacity());
         node.views().stores().setEntriesSource(core.stores()::entries);
-        node.views().stores().setCatalogSource(core.stores()::held, core.stores()::forEachStore);
+        node.views().stores().setCatalogSource(core.stores()::held, core.stores()::forEachChangedStore);
         node.storage().connect(eventLoop, node.commands(), core);
     }
 

@@ -11,7 +11,6 @@ import dev.grapevine.replicated.StoreStats;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -77,10 +76,6 @@ public final class StoreCatalog {
             before = stores.put(store, new Stats(TypedValue.name(store), label, visible, weight));
         }
         bytes.addAndGet(weight - (before == null ? 0 : before.bytes));
-    }
-
-    Set<String> names() {
-        return stores.keySet();
     }
 
     @Nullable StoreStats get(String store) {

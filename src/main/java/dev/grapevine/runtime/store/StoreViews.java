@@ -44,7 +44,7 @@ public final class StoreViews {
 
     private Function<String, SortedTree<Siblings>> core = store -> SortedTree.empty();
     private Function<String, SortedTree<Siblings>> held = store -> SortedTree.empty();
-    private Consumer<Consumer<String>> openStores = visitor -> {};
+    private Consumer<Consumer<String>> changedStores = visitor -> {};
     private final StoreCatalog catalog = new StoreCatalog();
     private final PresenceTracker tracker = new PresenceTracker();
     private volatile boolean completed;
@@ -54,10 +54,11 @@ public final class StoreViews {
         this.core = entries;
     }
 
-    /** Sets the functions that read a store's entries including the hidden ones, and that visit the core's stores. */
+    /** Sets the functions that read a store's entries including the hidden ones, and that visit the changed stores. */
     public void setCatalogSource(Function<String, SortedTree<Siblings>> entries, Consumer<Consumer<String>> stores) {
         this.held = entries;
-        this.openStores = stores;
+        this.changedStores = stores;
+        weighAll();
     }
 
     /** See {@link WeakValueCache#pinValues()}. */
@@ -74,10 +75,12 @@ public final class StoreViews {
         return held.apply(store);
     }
 
-    /** Updates the catalog for all stores, since hidden entries come and go without an effect. Runs on the event loop. */
+    /** Brings the catalog up to date, since hidden entries come and go without an effect. Runs on the event loop. */
     public void weighAll() {
-        catalog.names().stream().filter(store -> held(store).size() == 0).forEach(this::weigh);
-        openStores.accept(this::weigh);
+        changedStores.accept(store -> {
+            weigh(store);
+            weigh(TypedValue.twin(store)); // a map that was just opened may have copied it
+        });
     }
 
     /** Updates the catalog for one store. Runs on the event loop. */

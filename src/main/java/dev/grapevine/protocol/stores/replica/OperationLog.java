@@ -48,7 +48,7 @@ public final class OperationLog {
     }
 
     /** Returns the memory in use. */
-    long bytes() {
+    public long bytes() {
         return bytes;
     }
 
