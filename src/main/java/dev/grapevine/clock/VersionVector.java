@@ -29,7 +29,9 @@ public record VersionVector(SortedMap<Origin, Long> counters) {
      * @return the vector
      */
     public static VersionVector of(Map<Origin, Long> counters) {
-        return counters.isEmpty() ? EMPTY : new VersionVector(new TreeMap<>(counters));
+        return counters.isEmpty()
+                ? EMPTY
+                : new VersionVector(counters instanceof SortedMap<Origin, Long> sorted && sorted.comparator() == null ? sorted : new TreeMap<>(counters));
     }
 
     /**

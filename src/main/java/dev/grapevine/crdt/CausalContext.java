@@ -47,7 +47,7 @@ public record CausalContext(
 
     /** Returns a context with the same active and pruned origins, and other settled ones. */
     public CausalContext withSettled(SettledDots other) {
-        return new CausalContext(activeRuns, activeCloud, forgotten, other);
+        return other.equals(settled) ? this : new CausalContext(activeRuns, activeCloud, forgotten, other);
     }
 
     /** Returns the runs of all origins, in time proportional to their number. */
@@ -104,6 +104,9 @@ public record CausalContext(
 
     @Override
     public boolean equals(@Nullable Object other) {
+        if (this == other) {
+            return true;
+        }
         if (!(other instanceof CausalContext that) || !forgotten.equals(that.forgotten)) {
             return false;
         }

@@ -150,27 +150,6 @@ public final class DotMap {
     }
 
     /**
-     * Joins another replica's state, so that this map reflects the operations applied by either.
-     *
-     * @param other the other state
-     * @return the changes, in key order
-     * @throws IllegalStateException if a merge is in progress
-     */
-    public List<KeyChange> join(Snapshot other) {
-        StateMerge all = merge(other);
-        while (!all.step(Integer.MAX_VALUE)) {}
-        List<KeyChange> changes = new ArrayList<>();
-        SortedTree<Siblings> before = all.complete();
-        entries().changesSince(before).forEachRemaining(changed -> {
-            KeyChange change = KeyChange.between(changed.key(), changed.before(), changed.after());
-            if (change != null) {
-                changes.add(change);
-            }
-        });
-        return changes;
-    }
-
-    /**
      * Starts to merge another replica's state incrementally. Operations may be applied between the steps. The merged
      * state becomes visible atomically when the merge is {@linkplain StateMerge#complete() completed}.
      *

@@ -41,6 +41,9 @@ public final class DotSet {
     private long ahead;
     private long floor;
     private long forgottenSum;
+    // Both are kept until the set changes.
+    private @Nullable CausalContext snapshot;
+    private @Nullable Long hash;
 
     /** The relation between the pruned histories of two sets. */
     public enum Past {
@@ -171,6 +174,7 @@ public final class DotSet {
      * that is {@linkplain Past#BEHIND behind} adopts the other's, and one that is ahead keeps its own.
      */
     public void addAll(DotSet other) {
+        changed();
         if (isEmpty()) {
             settled = other.settled;
             ahead = settled.ahead();
@@ -195,12 +199,16 @@ public final class DotSet {
         }
         other.mayDifferFrom(this).stream().filter(other::isBelowFloor).forEach(this::spare);
         gone.forEach(this::prune);
+        changed();
         floor = Math.max(floor, other.floor);
         return true;
     }
 
     /** Compares the pruned history of this set with that of another. */
     public Past past(DotSet other) {
+        if (floor == 0 && other.floor == 0 && forgottenSum == other.forgottenSum) {
+            return Past.SHARED;
+        }
         long here = forgottenSum + hash(forgottenBy(other));
         long there = other.forgottenSum + other.hash(other.forgottenBy(this));
         if (here == there) {
@@ -224,6 +232,14 @@ public final class DotSet {
 
     /** Returns a hash of the whole set, which is equal for sets with the same applied operations and pruned origins. */
     public long hash() {
+        assert hash == null || hash == computeHash();
+        if (hash == null) {
+            hash = computeHash();
+        }
+        return hash;
+    }
+
+    private long computeHash() {
         return forgottenSum + hash(origins.keySet()) + settled.hash() + 31 * floor;
     }
 
@@ -246,6 +262,7 @@ public final class DotSet {
      * @param origin the origin, which must not issue further operations
      */
     public void prune(Origin origin) {
+        changed();
         activateAll(); // origins are pruned by the thousand
         forgottenSum += hash(List.of(origin));
         CounterRanges spans = origins.remove(origin);
@@ -270,6 +287,7 @@ public final class DotSet {
      * origin is already pruned.
      */
     public void spare(Origin origin) {
+        changed();
         if (!hasPruned(origin) && !names(origin)) {
             origins.put(origin, new CounterRanges());
         }
@@ -281,6 +299,7 @@ public final class DotSet {
      * @return the previous floor, which is all that is known about the pruned origins; 0 if there were none
      */
     public long giveUpFloor() {
+        changed();
         long before = floor;
         floor = 0;
         forgottenSum = 0;
@@ -314,7 +333,10 @@ public final class DotSet {
     }
 
     /** Returns the listed origins, except those that both sets have settled with the same dots. */
-    private List<Origin> mayDifferFrom(DotSet other) {
+    private Collection<Origin> mayDifferFrom(DotSet other) {
+        if (settled.equals(other.settled)) {
+            return origins.keySet();
+        }
         List<Origin> all = new ArrayList<>(origins.keySet());
         all.addAll(settled.differingFrom(other.settled));
         return all;
@@ -328,6 +350,7 @@ public final class DotSet {
 
     /** Returns the counters of an origin for writing. */
     private CounterRanges activate(Origin origin) {
+        changed();
         CounterRanges spans = origins.get(origin);
         if (spans == null) {
             spans = Objects.requireNonNullElseGet(settled.counters(origin), CounterRanges::new);
@@ -335,6 +358,11 @@ public final class DotSet {
             origins.put(origin, spans);
         }
         return spans;
+    }
+
+    private void changed() {
+        snapshot = null;
+        hash = null;
     }
 
     private void activateAll() {
@@ -385,10 +413,19 @@ public final class DotSet {
             }
             settled = settled.with(more.build());
         }
+        snapshot = snapshot != null && snapshot.settled().equals(settled) ? snapshot : null;
     }
 
     /** Returns an immutable snapshot of the whole set for the wire. */
     public CausalContext toContext() {
+        assert snapshot == null || snapshot.equals(copy());
+        if (snapshot == null) {
+            snapshot = copy();
+        }
+        return snapshot;
+    }
+
+    private CausalContext copy() {
         TreeMap<Origin, Long> runs = new TreeMap<>();
         List<DotRange> cloud = new ArrayList<>();
         List<Origin> spared = new ArrayList<>();

@@ -84,9 +84,9 @@ class DotMapTest {
         first.applyTo(here);
         first.applyTo(there);
         new Op(KEY, dot(2, 1), null, List.of(first.dot)).applyTo(there);
-        assertThat(here.join(there.snapshot())).containsExactly(new KeyChange(KEY, null));
-        assertThat(here.join(there.snapshot())).isEmpty();
-        assertThat(there.join(here.snapshot())).isEmpty();
+        assertThat(DotMaps.join(here, there.snapshot())).containsExactly(new KeyChange(KEY, null));
+        assertThat(DotMaps.join(here, there.snapshot())).isEmpty();
+        assertThat(DotMaps.join(there, here.snapshot())).isEmpty();
     }
 
     /** Replicas write, hear each other's operations and join each other's states in every order. */
@@ -125,7 +125,7 @@ class DotMapTest {
             DotMap replica = replicas.get(at);
             int what = random.nextInt(10);
             if (what == 0) {
-                replica.join(replicas.get(random.nextInt(replicas.size())).snapshot());
+                DotMaps.join(replica, replicas.get(random.nextInt(replicas.size())).snapshot());
             } else if (what < 5 && !made.isEmpty()) {
                 Op heard = made.get(random.nextInt(made.size()));
                 if (heard.isReadyFor(replica)) {
@@ -180,8 +180,8 @@ class DotMapTest {
 
     static DotMap joined(DotMap one, DotMap other) {
         DotMap joined = new DotMap();
-        joined.join(one.snapshot());
-        joined.join(other.snapshot());
+        DotMaps.join(joined, one.snapshot());
+        DotMaps.join(joined, other.snapshot());
         return joined;
     }
 

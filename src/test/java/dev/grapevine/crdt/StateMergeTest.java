@@ -30,7 +30,7 @@ class StateMergeTest {
             DotMap map = random.nextInt(4) == 0 ? new DotMap() : replicas.get(0);
             DotMap.Snapshot received = replicas.get(1).snapshot();
             DotMap applied = new DotMap();
-            applied.join(map.snapshot());
+            DotMaps.join(applied, map.snapshot());
 
             StateMerge merge = map.merge(received);
             for (long own = 1; !merge.step(1 + random.nextInt(3)); own++) {
@@ -57,7 +57,7 @@ class StateMergeTest {
             SortedTree<Siblings> before = merge.complete();
 
             assertThat(before.sum()).as(as).isEqualTo(applied.entries().sum());
-            applied.join(received);
+            DotMaps.join(applied, received);
             assertEqual(as, map, applied);
             assertEqual(as, map, byOperations(made, map));
             assertThat(map.entries().sum()).as(as).isEqualTo(sumOfEntries(map));
@@ -93,7 +93,7 @@ class StateMergeTest {
     void whatAMergeDoesNotChangeIsSharedWithTheStateBefore() {
         DotMap map = filled(1, 0, 100_000);
         DotMap other = new DotMap();
-        other.join(map.snapshot());
+        DotMaps.join(other, map.snapshot());
         write(other, 2, 1, 50_000);
         StateMerge merge = map.merge(other.snapshot());
         while (!merge.step(1000)) {}
@@ -114,7 +114,7 @@ class StateMergeTest {
         merge.abandon();
         assertThat(map.snapshot().context())
                 .isEqualTo(filled(1, 0, 100).snapshot().context());
-        assertThat(map.join(state)).hasSize(100);
+        assertThat(DotMaps.join(map, state)).hasSize(100);
     }
 
     private static DotMap filled(int writer, int from, int count) {

@@ -16,6 +16,7 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Time;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -76,7 +77,7 @@ final class ContextCompressor {
             hashes.add(settled.settled().hash());
             return settled.withSettled(SettledDots.EMPTY);
         });
-        return hashes.isEmpty() || hashes.stream().allMatch(hash -> hash == 0) ? frame : new Compressed(hashes, rest);
+        return hashes.isEmpty() || Collections.frequency(hashes, 0L) == hashes.size() ? frame : new Compressed(hashes, rest);
     }
 
     /** Returns the current settled part of a local store. */

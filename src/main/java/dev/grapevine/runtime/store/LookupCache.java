@@ -87,8 +87,11 @@ final class LookupCache {
     void beforeChange(List<Effect> changes) {
         isChanging = true;
         Table current = table;
-        boolean isOversized = current.capacity > 2 * maxCapacity();
-        if (isOversized || changes.stream().anyMatch(change -> !(change instanceof Effect.StoreChanged))) {
+        boolean isObsolete = current.capacity > 2 * maxCapacity();
+        for (Effect change : changes) {
+            isObsolete |= !(change instanceof Effect.StoreChanged);
+        }
+        if (isObsolete) {
             table = new Table(INITIAL_CAPACITY);
             return;
         }

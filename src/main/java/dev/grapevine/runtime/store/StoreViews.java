@@ -11,12 +11,10 @@ import dev.grapevine.protocol.stores.replica.HorizonTable;
 import dev.grapevine.runtime.support.DrainSubscription;
 import dev.grapevine.runtime.support.WeakValueCache;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
@@ -39,8 +37,9 @@ public final class StoreViews {
     /** Strongly references the views that have entries or subscribers. */
     private final Set<StoreView> retained = ConcurrentHashMap.newKeySet();
 
-    /** The changes of the current step by store. Empty between steps. */
-    private final Map<String, List<Effect>> changes = new LinkedHashMap<>();
+
+    /** What one step has changed in a store. */
+    private record Update(String store, StoreView view, SortedTree<Siblings> version, List<Effect> changes) {}
 
     private Function<String, SortedTree<Siblings>> core = store -> SortedTree.empty();
     private Function<String, SortedTree<Siblings>> held = store -> SortedTree.empty();
@@ -146,27 +145,28 @@ public final class StoreViews {
      * @param toWake collects the subscriptions that the caller must wake
      */
     public void publish(List<Effect.OfStore> effects, Consumer<? super DrainSubscription<?>> toWake) {
-        for (int i = 0; i < effects.size(); i++) {
-            String store = changedStore(effects.get(i));
+        // All are staged first, so that an entry which moves between the two stores of a map is never missing.
+        Map<String, Update> updates = new LinkedHashMap<>();
+        for (Effect effect : effects) {
+            String store = changedStore(effect);
             if (store != null) {
-                changes.computeIfAbsent(store, unused -> new ArrayList<>(1)).add(effects.get(i));
+                updates.computeIfAbsent(store, this::stage).changes.add(effect);
             }
         }
-        if (!changes.isEmpty()) {
-            // All are staged first, so that an entry which moves between the two stores of a map is never missing.
-            Map<String, StoreView> staged = new HashMap<>();
-            changes.keySet()
-                    .forEach(store -> staged.computeIfAbsent(store, this::of).stage(core.apply(store)));
-            changes.forEach((store, storeChanges) ->
-                    publish(store, Objects.requireNonNull(staged.get(store)), storeChanges, toWake));
-            changes.keySet().forEach(this::weigh);
-            changes.clear();
-        }
+        updates.forEach((store, update) -> publish(update, toWake));
+        updates.forEach((store, update) -> weigh(store));
     }
 
-    private void publish(
-            String store, StoreView view, List<Effect> storeChanges, Consumer<? super DrainSubscription<?>> toWake) {
-        view.changed(core.apply(store), storeChanges, toWake);
+    private Update stage(String store) {
+        Update update = new Update(store, of(store), core.apply(store), new ArrayList<>(1));
+        update.view.stage(update.version);
+        return update;
+    }
+
+    private void publish(Update update, Consumer<? super DrainSubscription<?>> toWake) {
+        String store = update.store;
+        StoreView view = update.view;
+        view.changed(update.version, update.changes, toWake);
         StoreView twin = views.find(TypedValue.twin(store));
         if (twin == null || !twin.isOpened()) {
             return;
@@ -174,7 +174,7 @@ public final class StoreViews {
         StoreType localType = twin.type(null);
         StoreType changedType = view.type(TypedValue.isTyped(store) ? null : StoreType.MAP);
         if (localType != null && localType.isMap() && (changedType == null || changedType.isMap())) {
-            twin.changed(core.apply(TypedValue.twin(store)), storeChanges, toWake);
+            twin.changed(core.apply(TypedValue.twin(store)), update.changes, toWake);
         } else {
             warnOfTypeConflict(TypedValue.name(store), view, twin);
         }

@@ -4,6 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.clock.Dot;
 import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.crdt.DotMap;
+import dev.grapevine.crdt.DotMaps;
 import dev.grapevine.crdt.DotRange;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.crdt.Rewrite;
@@ -121,7 +122,7 @@ final class ForgettingReplica {
         DotSet.Past past = here.past(there);
         if (past == DotSet.Past.BEHIND) {
             takeOver(peer.map.snapshot());
-            twin.join(peer.twin.snapshot());
+            DotMaps.join(twin, peer.twin.snapshot());
         } else if (past == DotSet.Past.SHARED) {
             here.forgetWith(there);
             List<DotRange> lacking = there.minus(here);
@@ -129,11 +130,11 @@ final class ForgettingReplica {
                 return;
             }
             if (!world.hasTwins || world.random.nextBoolean()) {
-                map.join(peer.map.snapshot());
+                DotMaps.join(map, peer.map.snapshot());
             } else {
                 applyAll(lacking);
             }
-            twin.join(peer.twin.snapshot());
+            DotMaps.join(twin, peer.twin.snapshot());
         }
     }
 
@@ -155,7 +156,7 @@ final class ForgettingReplica {
 
     private void takeOver(DotMap.Snapshot state) {
         List<Rewrite> rewrites = Rewrite.between(map, map.context().giveUpFloor(), new Dot(writer, heard), state);
-        map.join(state);
+        DotMaps.join(map, state);
         takeNewOriginIfForgotten();
         for (Rewrite rewrite : rewrites) {
             Dot dot = new Dot(writer, ++counter);
