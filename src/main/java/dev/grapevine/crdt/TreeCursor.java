@@ -88,6 +88,24 @@ final class TreeCursor<V> implements Iterator<Map.Entry<Bytes, V>> {
         leavePast();
     }
 
+    /** Advances this and another cursor past the next entries that their current leaves share. */
+    @SuppressWarnings("ReferenceEquality") // versions share the keys and values that did not change
+    void skipSharedEntries(TreeCursor<V> other) {
+        Position<V> here = position;
+        Position<V> there = other.position;
+        if (here.node.isLeaf() && there.node.isLeaf()) {
+            int left = Math.min(here.node.width() - here.next, there.node.width() - there.next);
+            while (left-- > 0
+                    && here.node.key(here.next) == there.node.key(there.next)
+                    && here.node.value(here.next) == there.node.value(there.next)) {
+                here.next++;
+                there.next++;
+            }
+            leavePast();
+            other.leavePast();
+        }
+    }
+
     @Override
     public boolean hasNext() {
         return !position.isPast();

@@ -26,6 +26,7 @@ final class TreeDiffIterator<V> implements Iterator<TreeChange<V>> {
     @SuppressWarnings("ReferenceEquality") // versions share the keys and values that did not change
     private @Nullable TreeChange<V> find() {
         while (true) {
+            earlier.skipSharedEntries(later);
             skipShared();
             byte[] was = earlier.key();
             byte[] is = later.key();
