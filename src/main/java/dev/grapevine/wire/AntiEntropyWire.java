@@ -8,6 +8,7 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.AppliedQuery;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Cursor;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Entry;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.IdleSummary;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Inventory;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.InventoryQuery;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
@@ -18,6 +19,7 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreSummary;
 import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.frame.StoreList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -41,13 +43,7 @@ final class AntiEntropyWire {
         if (frame instanceof Operations operations) {
             writeOperations(out, operations.operations());
         } else if (frame instanceof StoreDigest digest) {
-            out.writeBoolean(digest.request());
-            ContextWire.write(out, digest.context());
-            Long sum = digest.sum();
-            if (sum != null) {
-                out.writeLong(sum);
-                ContextWire.writeForgotten(out, digest.context());
-            }
+            writeDigest(out, digest);
         } else if (frame instanceof StoreSummary summary) {
             out.writeLong(summary.applied());
             out.writeLong(summary.sum());
@@ -73,6 +69,11 @@ final class AntiEntropyWire {
             writeChunk(out, chunk);
         } else if (frame instanceof InventoryQuery query) {
             out.writeLong(query.emptiedSum());
+            if (query.readsIdleSummaries()) {
+                out.writeBoolean(true);
+            }
+        } else if (frame instanceof IdleSummary summary) {
+            writeIdleSummary(out, summary);
         } else if (frame instanceof Inventory page) {
             writeInventory(out, page);
         }
@@ -86,6 +87,8 @@ final class AntiEntropyWire {
             return FrameType.STORE_DIGEST;
         } else if (frame instanceof StoreSummary) {
             return FrameType.STORE_SUMMARY;
+        } else if (frame instanceof IdleSummary) {
+            return FrameType.IDLE_SUMMARY;
         } else if (frame instanceof AppliedQuery) {
             return FrameType.APPLIED_QUERY;
         } else if (frame instanceof Applied applied) {
@@ -139,6 +142,16 @@ final class AntiEntropyWire {
                 ValueWire.readDots(in));
         in.close(block);
         return operation;
+    }
+
+    private static void writeDigest(WireWriter out, StoreDigest digest) {
+        out.writeBoolean(digest.request());
+        ContextWire.write(out, digest.context());
+        Long sum = digest.sum();
+        if (sum != null) {
+            out.writeLong(sum);
+            ContextWire.writeForgotten(out, digest.context());
+        }
     }
 
     static StoreDigest readDigest(WireReader in) {
@@ -223,7 +236,24 @@ final class AntiEntropyWire {
     }
 
     static InventoryQuery readInventoryQuery(WireReader in) {
-        return new InventoryQuery(ValueWire.readName(in), in.readLong("sum"));
+        return new InventoryQuery(
+                ValueWire.readName(in), in.readLong("sum"), in.remaining() > 0 && in.readBoolean("reads summaries"));
+    }
+
+    private static void writeIdleSummary(WireWriter out, IdleSummary summary) {
+        ValueWire.writeName(out, summary.last());
+        out.writeCount(summary.except().size(), IdleSummary.MAX_STORES, "exceptions");
+        summary.except().forEach(name -> ValueWire.writeName(out, name));
+        out.writeLong(summary.hash());
+        out.writeBoolean(summary.differs());
+    }
+
+    static IdleSummary readIdleSummary(WireReader in) {
+        String first = ValueWire.readName(in);
+        String last = ValueWire.readName(in);
+        String[] except = new String[in.readCount(IdleSummary.MAX_STORES, 2, "exceptions")];
+        Arrays.setAll(except, index -> ValueWire.readName(in));
+        return new IdleSummary(first, last, ValueWire.listOf(except), in.readLong("hash"), in.readBoolean("differs"));
     }
 
     private static void writeInventory(WireWriter out, Inventory page) {

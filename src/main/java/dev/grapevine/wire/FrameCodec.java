@@ -196,6 +196,7 @@ public final class FrameCodec {
             case FrameType.OPERATIONS -> AntiEntropyWire.readOperations(in);
             case FrameType.STORE_DIGEST -> AntiEntropyWire.readDigest(in);
             case FrameType.STORE_SUMMARY -> AntiEntropyWire.readSummary(in);
+            case FrameType.IDLE_SUMMARY -> AntiEntropyWire.readIdleSummary(in);
             case FrameType.STATE_REQUEST -> AntiEntropyWire.readRequest(in);
             case FrameType.STATE_OFFER -> AntiEntropyWire.readOffer(in);
             case FrameType.STATE_CHUNK -> AntiEntropyWire.readChunk(in);

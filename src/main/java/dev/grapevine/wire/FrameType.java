@@ -73,6 +73,7 @@ final class FrameType {
     static final int COMPRESSED = 0x70;
     static final int SETTLED_QUERY = 0x71;
     static final int SETTLED_ANSWER = 0x72;
+    static final int IDLE_SUMMARY = 0x73;
 
     private FrameType() {}
 }

@@ -21,6 +21,7 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.AppliedQuery;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Cursor;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Cut;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Entry;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.IdleSummary;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Inventory;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.InventoryQuery;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
@@ -285,7 +286,8 @@ class GoldenFramesTest {
                 new StateRequest("flags", -9, new Cursor(Bytes.utf8("d"), new Dot(B, 3))),
                 new AppliedQuery("flags", 9, new Dot(A, 12)),
                 new Applied("flags", 9, CONTEXT),
-                new InventoryQuery("flags", -2),
+                new InventoryQuery("flags", -2, false),
+                new IdleSummary("flags", "users", List.of("jobs"), -2, true),
                 new Inventory("flags", "users", true, 3, List.of(new Inventory.Item("flags", CONTEXT, 7))),
                 new StateOffer("flags"),
                 new ContextFrame.Compressed(List.of(-2L), new Applied("flags", 9, CONTEXT)),
@@ -315,6 +317,7 @@ class GoldenFramesTest {
         frames.put(
                 "stream-digest-with-uptime",
                 List.of(new StreamDigest(List.of(new StreamState(A, "chat", 3, 1, 2)), 1_500)));
+        frames.put("inventory-query-with-summaries", List.of(new InventoryQuery("flags", -2, true)));
         frames.put("store-digest-with-sum", List.of(new StoreDigest("flags", CONTEXT, false, -2L)));
         frames.put("state-request-for-chunks", List.of(new StateRequest("flags", -9, null, 16)));
         CausalContext forgetful = new CausalContext(

@@ -129,7 +129,9 @@ final class RandomFrames {
                 () -> new AntiEntropyFrame.StateRequest(name(), random.nextLong(), cursor(), 2 + random.nextInt(99)),
                 () -> new AntiEntropyFrame.AppliedQuery(name(), number(), random.nextBoolean() ? dot() : null, -1),
                 () -> new AntiEntropyFrame.Applied(name(), number(), context(), random.nextBoolean(), true),
-                () -> new AntiEntropyFrame.InventoryQuery(name(), random.nextLong()),
+                () -> new AntiEntropyFrame.InventoryQuery(name(), random.nextLong(), random.nextBoolean()),
+                () -> new AntiEntropyFrame.IdleSummary(
+                        name(), name(), List.of(name(), name()), random.nextLong(), random.nextBoolean()),
                 () -> new AntiEntropyFrame.Inventory(
                         name(),
                         random.nextBoolean() ? name() : null,

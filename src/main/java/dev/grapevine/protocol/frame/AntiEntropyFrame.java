@@ -12,6 +12,7 @@ public sealed interface AntiEntropyFrame extends Frame
         permits AntiEntropyFrame.Operations,
                 AntiEntropyFrame.StoreDigest,
                 AntiEntropyFrame.StoreSummary,
+                AntiEntropyFrame.IdleSummary,
                 AntiEntropyFrame.AppliedQuery,
                 AntiEntropyFrame.Applied,
                 AntiEntropyFrame.StateRequest,
@@ -129,6 +130,25 @@ public sealed interface AntiEntropyFrame extends Frame
         @Override
         public int size() {
             return 32 + SizeBounds.text(store);
+        }
+    }
+
+    /**
+     * One hash of the names, contexts and contents of all stores with entries from {@code store} to {@code last}.
+     *
+     * @param except the stores that are left out, because the sender compares them on their own
+     * @param differs whether a receiver with another hash returns the summary, to request the digests
+     */
+    record IdleSummary(String store, String last, List<String> except, long hash, boolean differs)
+            implements AntiEntropyFrame {
+
+        /** The maximum number of the sender's stores in the range, which bounds a step and the cost of a mismatch. */
+        public static final int MAX_STORES = 128;
+
+        @Override
+        public int size() {
+            int exceptions = except.stream().mapToInt(name -> 2 + SizeBounds.text(name)).sum();
+            return 32 + SizeBounds.text(store) + SizeBounds.text(last) + exceptions;
         }
     }
 
@@ -378,8 +398,9 @@ public sealed interface AntiEntropyFrame extends Frame
      *
      * @param store the smallest name wanted
      * @param emptiedSum a hash of the sender's emptied stores; a receiver with the same hash omits its own
+     * @param readsIdleSummaries whether the sender knows {@link IdleSummary}, which 0.5.0 does not
      */
-    record InventoryQuery(String store, long emptiedSum) implements AntiEntropyFrame {
+    record InventoryQuery(String store, long emptiedSum, boolean readsIdleSummaries) implements AntiEntropyFrame {
         /** Sorts before or equal to every name. */
         public static final String FIRST = "\0";
 

@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.stores;
 
 import dev.grapevine.membership.Origin;
+import java.util.Collections;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -48,10 +49,8 @@ final class DivergenceDetector {
      */
     boolean isAuthoritative(Origin peer) {
         @Nullable Long difference = differences.get(peer);
-        long others = differences.values().stream()
-                .filter(other -> other.equals(difference))
-                .count();
-        return !isHealed && difference != null && others >= 2 && others > agreeing.size() + 1;
+        int others = difference == null ? 0 : Collections.frequency(differences.values(), difference);
+        return !isHealed && others >= 2 && others > agreeing.size() + 1;
     }
 
     /**

@@ -4,14 +4,13 @@ import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotRange;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.membership.Origin;
-import dev.grapevine.protocol.step.Time;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The latest causal context that each linked peer reported for one store, with the time of receipt. Contexts only grow,
+ * The latest causal context that each linked peer reported for one store. Contexts only grow,
  * so each remains a valid lower bound.
  *
  * <p>Bounded to the {@value #MAX_PEERS} peers that reported most recently. Equal contexts share one instance.
@@ -21,51 +20,35 @@ final class PeerContexts {
     /** Maximum number of peers tracked. The oldest is evicted. */
     static final int MAX_PEERS = 16;
 
-    /**
-     * A peer's report.
-     *
-     * @param context the operations that it had applied
-     * @param at the time of receipt, in nanoseconds
-     */
-    record Report(CausalContext context, long at) {}
-
     /** Least recent report first. */
-    private final Map<Origin, Report> heard = new LinkedHashMap<>();
+    private final Map<Origin, CausalContext> heard = new LinkedHashMap<>();
 
     /**
      * Records a peer's report.
      *
-     * @param peer the peer
-     * @param context the reported context
      * @param operations the same context as a set
-     * @param now the current time
      * @return false if the report is stale, because an earlier one contained more, and was ignored
      */
-    boolean heard(Origin peer, CausalContext context, DotSet operations, Time now) {
-        Report before = heard.get(peer);
-        boolean isOvertaken =
-                before != null && !before.context.equals(context) && !operations.containsAll(DotSet.of(before.context));
-        if (isOvertaken) {
+    @SuppressWarnings("ReferenceEquality") // an idle store reports the same instance in every round
+    boolean heard(Origin peer, CausalContext context, DotSet operations) {
+        CausalContext before = heard.get(peer);
+        if (before != null && !before.equals(context) && !operations.containsAll(DotSet.of(before))) {
             return false;
         }
-        CausalContext shared = context;
-        for (Report other : heard.values()) {
-            shared = other.context.equals(context) ? other.context : shared;
-        }
         heard.remove(peer);
-        heard.put(peer, new Report(shared, now.nanos()));
+        if (before != context) {
+            heard.replaceAll((other, reported) -> reported.equals(context) ? context : reported);
+        }
+        heard.put(peer, context);
         if (heard.size() > MAX_PEERS) {
             heard.remove(heard.keySet().iterator().next());
         }
         return true;
     }
 
-    @Nullable Report of(Origin peer) {
-        return heard.get(peer);
-    }
-
-    void remove(Origin peer) {
-        heard.remove(peer);
+    /** Removes and returns a peer's report, which is empty if there is none. */
+    CausalContext remove(Origin peer) {
+        return Objects.requireNonNullElse(heard.remove(peer), CausalContext.EMPTY);
     }
 
     /**
@@ -87,8 +70,8 @@ final class PeerContexts {
 
     private DotSet known(DotSet operations, Predicate<Origin> kind) {
         DotSet known = new DotSet();
-        for (Map.Entry<Origin, Report> peer : heard.entrySet()) {
-            DotSet there = DotSet.of(peer.getValue().context);
+        for (Map.Entry<Origin, CausalContext> peer : heard.entrySet()) {
+            DotSet there = DotSet.of(peer.getValue());
             // A peer that pruned an absent member counts its operations as applied, even those that it never received.
             if (kind.test(peer.getKey())
                     && !covers(known, operations)

@@ -35,6 +35,11 @@ final class SyncSchedule {
         return now.nanos() - resetAt < shortest;
     }
 
+    /** Returns whether the interval has reached the longest one, but for its jitter. */
+    boolean hasBackedOff() {
+        return !active && interval >= longest - longest / 4;
+    }
+
     long untilDue(Time now) {
         return next - now.nanos();
     }
@@ -43,16 +48,16 @@ final class SyncSchedule {
     void made(Time now) {
         interval = active ? shortest : Math.min(longest, interval * 2);
         active = false;
-        next = now.nanos() + jittered(interval);
+        next = now.nanos() + jittered(interval, random);
     }
 
     /** Resets the backoff after a change or a detected difference. */
     void resetBackoff(Time now) {
+        if (untilDue(now) > shortest + shortest / 4 || (hasBackedOff() && untilDue(now) < 0)) {
+            next = now.nanos() + jittered(shortest, random);
+        }
         active = true;
         resetAt = now.nanos();
-        if (next - now.nanos() > shortest + shortest / 4) {
-            next = now.nanos() + jittered(shortest);
-        }
     }
 
     /** Makes the next round due immediately, because a difference is known and only needs a peer. */
@@ -63,7 +68,7 @@ final class SyncSchedule {
     }
 
     /** Adds up to 25% jitter in either direction, so that members that started together do not stay synchronized. */
-    private long jittered(long nanos) {
+    static long jittered(long nanos, RandomGenerator random) {
         return nanos - nanos / 4 + random.nextLong(nanos / 2 + 1);
     }
 }

@@ -154,7 +154,7 @@ class AntiEntropyCoreTest {
 
     @Test
     void aNewLinkIsToldWhatWasAppliedAndWhoLacksItAsks() {
-        Effect inventory = new Effect.Send(PEER, Lane.DATA, new InventoryQuery(InventoryQuery.FIRST, 0));
+        Effect inventory = new Effect.Send(PEER, Lane.DATA, new InventoryQuery(InventoryQuery.FIRST, 0, true));
         at.write("k", "v");
         assertThat(at.linkUp(PEER))
                 .containsExactly(new Effect.Send(PEER, Lane.DATA, tells(Map.of(SELF, 1L))), inventory);
