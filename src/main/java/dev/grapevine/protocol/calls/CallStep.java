@@ -24,6 +24,8 @@ final class CallStep {
     private long wallMillis;
     private long pauseNanos;
     private long resumedAt;
+    private boolean needsTick;
+    private long tickAt;
 
     CallStep(Effects out) {
         this.out = out;
@@ -59,6 +61,27 @@ final class CallStep {
 
     boolean hasPassed(long deadline) {
         return now - deadline >= 0;
+    }
+
+    /** Asks for a tick no later than a deadline. Each tick forgets all deadlines, so their owners then ask again. */
+    void tickBy(long deadline) {
+        if (!needsTick || deadline - tickAt < 0) {
+            needsTick = true;
+            tickAt = deadline;
+        }
+    }
+
+    /** Asks for the next tick, for work that polls a condition. */
+    void tickSoon() {
+        tickBy(now);
+    }
+
+    void beginTick() {
+        needsTick = false;
+    }
+
+    long untilTick() {
+        return needsTick ? Math.max(0, tickAt - now) : Long.MAX_VALUE;
     }
 
     void emit(CallEvent event) {

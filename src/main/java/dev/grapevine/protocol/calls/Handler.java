@@ -111,7 +111,7 @@ final class Handler {
     }
 
     List<Execution> waiting(Predicate<Execution> condition) {
-        return waiting.stream().filter(condition).toList();
+        return waiting.isEmpty() ? List.of() : waiting.stream().filter(condition).toList();
     }
 
     /** Starts waiting requests while there is capacity, except those of callers that are behind on their replies. */
@@ -223,8 +223,9 @@ final class Handler {
         refused.remove(sender);
     }
 
-    boolean hasReservations() {
-        return !reservations.isEmpty();
+    /** Returns whether a request waits for capacity, or reserved capacity for its jobs. */
+    boolean hasWaiting() {
+        return !waiting.isEmpty() || !reservations.isEmpty();
     }
 
     void expireReservations(long now) {

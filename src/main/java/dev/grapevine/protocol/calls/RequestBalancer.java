@@ -52,6 +52,7 @@ final class RequestBalancer {
 
     void add(long id, Responder responder) {
         waiting.putIfAbsent(id, new WaitingRequest(responder));
+        step.tickSoon();
     }
 
     /** Removes a request that has started, ended or been returned. Returns its target if it was withdrawn. */
@@ -70,6 +71,10 @@ final class RequestBalancer {
     }
 
     void tick() {
+        if (waiting.isEmpty()) {
+            return;
+        }
+        step.tickSoon();
         asked.removeIf(responder -> !isOffered(responder));
         waiting.values().stream()
                 .map(request -> request.responder.name)

@@ -9,6 +9,7 @@ import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.CallEvent.Cause;
 import dev.grapevine.protocol.step.RejectReason;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -102,7 +103,12 @@ final class RequestCaller {
     private void routeOrPark(OpenRequest call) {
         if (!route(call)) {
             parked.add(call);
+            step.tickSoon();
         }
+    }
+
+    boolean hasParked() {
+        return !parked.isEmpty();
     }
 
     boolean lacksResponder() {
@@ -192,6 +198,7 @@ final class RequestCaller {
         CallCommand.Request request = call.request;
         call.responder = responder;
         responder.callOpened(step.now());
+        step.tickBy(call.deadline);
         long timeout = request.timeout() == 0 ? 0 : call.deadline - step.now();
         sessions.send(
                 responder.session,
@@ -311,12 +318,15 @@ final class RequestCaller {
     }
 
     void tick() {
-        select(this::hasTimedOutInFlight).forEach(call -> abort(call, Cause.TIMED_OUT, Bytes.EMPTY));
+        for (OpenRequest call : new ArrayList<>(open.values())) {
+            boolean canTimeOut = call.request.timeout() != 0 && !parked.contains(call);
+            if (canTimeOut && step.hasPassed(call.deadline)) {
+                abort(call, Cause.TIMED_OUT, Bytes.EMPTY);
+            } else if (canTimeOut) {
+                step.tickBy(call.deadline);
+            }
+        }
         balancer.tick();
-    }
-
-    private boolean hasTimedOutInFlight(OpenRequest call) {
-        return call.request.timeout() != 0 && step.hasPassed(call.deadline) && !parked.contains(call);
     }
 
     /** Fails the streams, or all requests. */

@@ -93,6 +93,37 @@ class CallSessionTest {
     }
 
     @Test
+    void aReplyIsAcknowledgedAfter200MillisecondsUnlessItIsLarge() {
+        ScriptedPeer peer = new ScriptedPeer(node, 2, OFFER);
+        node.advance(1_000);
+        node.apply(request(1, Bytes.EMPTY), request(2, Bytes.EMPTY));
+        peer.take();
+
+        peer.send(new Reply(1, Status.LAST, 0, Bytes.EMPTY));
+        node.advance(150);
+        assertThat(node.takeSegments(PEER)).isEmpty();
+        node.advance(50);
+        assertThat(node.takeSegments(PEER)).hasSize(1);
+
+        peer.send(new Reply(2, Status.LAST, 0, Bytes.wrap(new byte[16 << 10])));
+        node.advance(50);
+        assertThat(node.takeSegments(PEER)).hasSize(1);
+        assertThat(node.isAtRest()).isTrue();
+    }
+
+    @Test
+    void aTimeoutDoesNotWaitForTheNextAcknowledgement() {
+        new ScriptedPeer(node, 2, OFFER);
+        node.advance(1_000);
+        node.apply(new CallCommand.Request(1, SERVICE, 250_000_000, 0, null, null, Bytes.EMPTY));
+
+        node.advance(200);
+        assertThat(node.takeEvents()).isEmpty();
+        node.advance(50);
+        assertThat(node.takeEvents()).containsExactly(new Failed(1, Cause.TIMED_OUT, PEER, Bytes.EMPTY, 0));
+    }
+
+    @Test
     void aSegmentIsRetransmittedOnlyOnceAPollHasShownItsLoss() {
         new ScriptedPeer(node, 2, OFFER).take();
         node.apply(request(1, Bytes.EMPTY));

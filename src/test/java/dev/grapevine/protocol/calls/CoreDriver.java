@@ -115,10 +115,9 @@ final class CoreDriver extends FakeCluster {
     void advance(int millis) {
         for (int passed = 0; passed < millis; passed += TICK_MILLIS) {
             now += TICK_MILLIS * 1_000_000L;
-            if (!isAtRest()) {
+            core.begin(new Time(now, 0)); // a member without steps is paused
+            if (core.untilTick() == 0) {
                 step(CallCore::tick);
-            } else {
-                core.begin(new Time(now, 0)); // a member without steps is paused
             }
         }
     }
