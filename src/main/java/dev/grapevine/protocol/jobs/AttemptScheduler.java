@@ -83,7 +83,7 @@ final class AttemptScheduler implements JobIndex.Listener {
     private static boolean needsAgreement(JobEntry entry, @Nullable JobState before) {
         JobState state = entry.state;
         if (before == null) {
-            return entry.isOrdered() || entry.decode().job().isNamed();
+            return entry.isOrdered() || entry.isNamed;
         }
         return !state.owner().equals(before.owner())
                 || before.phase() == JobState.Phase.PENDING
@@ -92,9 +92,7 @@ final class AttemptScheduler implements JobIndex.Listener {
 
     private static boolean isOnlyForOrder(JobEntry entry, @Nullable JobState before) {
         return entry.isOrdered()
-                && (before == null
-                        ? !entry.decode().job().isNamed()
-                        : entry.state.owner().equals(before.owner()));
+                && (before == null ? !entry.isNamed : entry.state.owner().equals(before.owner()));
     }
 
     @Override

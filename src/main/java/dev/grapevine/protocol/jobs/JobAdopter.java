@@ -91,15 +91,12 @@ final class JobAdopter {
      */
     long advance(JobCore.Context context, boolean isLast) {
         long next = Long.MAX_VALUE;
-        List<JobOwner> gone = index.ownersWithLanes().stream()
-                .filter(owner -> owner.isGone() && !owner.origin.equals(index.self))
-                .toList();
-        boolean awaitsFreshState =
-                !gone.isEmpty() && context.mayBeStale() && index.now().nanos() - startedAt < STALE_NANOS;
-        if (awaitsFreshState) {
-            return startedAt + STALE_NANOS - index.now().nanos();
-        }
-        for (JobOwner owner : gone) {
+        for (JobOwner owner : index.goneOwners()) {
+            if (owner.origin.equals(index.self)) {
+                continue;
+            } else if (context.mayBeStale() && index.now().nanos() - startedAt < STALE_NANOS) {
+                return startedAt + STALE_NANOS - index.now().nanos();
+            }
             long rank = rank(owner.origin);
             for (JobLane lane : List.copyOf(owner.lanes.values())) {
                 long wait = untilAdoption(lane, rank, context.isMinority(), isLast);

@@ -126,6 +126,11 @@ public final class JobCore {
         return table.read(store, BATCH);
     }
 
+    /** Returns whether a turn has read or written this version of the store. Needs no turn. */
+    public boolean hasSeen(SortedTree<Siblings> store) {
+        return table.isAt(store);
+    }
+
     /** Takes the version of the store that has the writes of this turn, and no others. */
     public void written(SortedTree<Siblings> store) {
         table.written(store);
@@ -222,7 +227,7 @@ public final class JobCore {
             return next;
         }
         index.promote(BATCH);
-        boolean wasReleased = isReleased(index.self);
+        boolean mayRelease = context.isLeaving && !isReleased(index.self);
         if (!context.isLeaving) {
             sweep();
             workers.claim();
@@ -233,7 +238,7 @@ public final class JobCore {
             next = Math.min(next, canHandOver() ? release(false) : workOff());
             workers.claim();
         }
-        attempts.agree(!wasReleased && isReleased(index.self)); // the others may be stopping too
+        attempts.agree(mayRelease && isReleased(index.self)); // the others may be stopping too
         return next;
     }
 
@@ -265,7 +270,7 @@ public final class JobCore {
     private long untilTimer() {
         long now = index.now().wallMillis();
         long next = Math.max(now, Math.min(index.nextTime(), now + SWEEP_NANOS / MILLISECOND));
-        return table.isEmpty() && index.nextTime() == Long.MAX_VALUE ? Long.MAX_VALUE : (next - now) * MILLISECOND;
+        return table.isEmpty() && index.isEmpty() ? Long.MAX_VALUE : (next - now) * MILLISECOND;
     }
 
     /** The last members do what they can, because the jobs end with them. The release shows that this one is at work. */

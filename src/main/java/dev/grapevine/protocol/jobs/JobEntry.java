@@ -30,6 +30,7 @@ final class JobEntry {
     final Bytes value;
     final QueueIndex queue;
     final @Nullable Long orderKey;
+    final boolean isNamed;
 
     /**
      * Whether it only holds the key of a job that was cancelled or replaced and may still be running. It has that job's
@@ -68,6 +69,7 @@ final class JobEntry {
         this.value = value;
         this.queue = queue;
         this.orderKey = job.orderKey();
+        this.isNamed = job.isNamed();
         this.isPlaceholder = job.bulk() == JobLane.PLACEHOLDERS;
         this.state = state;
     }

@@ -9,6 +9,7 @@ import dev.grapevine.protocol.step.Departures;
 import dev.grapevine.protocol.step.JobPolicy;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Objects;
 import java.util.regex.Pattern;
@@ -46,14 +47,10 @@ public final class JobFormat {
 
     /** Returns the key of a job. */
     public static Bytes key(String queue, String id) {
-        Bytes name = Bytes.utf8(queue);
-        Bytes text = Bytes.utf8(id);
-        return Bytes.wrap(ByteBuffer.allocate(3 + name.length() + text.length())
-                .putShort((short) name.length())
-                .put(name.asByteBuffer())
-                .put(text.asByteBuffer())
-                .put(JOB)
-                .array());
+        byte[] name = queue.getBytes(StandardCharsets.UTF_8);
+        byte[] text = id.getBytes(StandardCharsets.UTF_8);
+        ByteBuffer key = ByteBuffer.allocate(3 + name.length + text.length).putShort((short) name.length);
+        return Bytes.wrap(key.put(name).put(text).put(JOB).array());
     }
 
     /** Returns the key of the placeholder of an ordered job. Only its state is stored, which 0.4.0 ignores. */
@@ -233,7 +230,8 @@ public final class JobFormat {
     }
 
     private static ByteBuffer put(ByteBuffer out, Bytes field) {
-        return out.putInt(field.length()).put(field.asByteBuffer());
+        field.copyTo(out.array(), out.putInt(field.length()).position());
+        return out.position(out.position() + field.length());
     }
 
     private static Bytes field(ByteBuffer in, Bytes value) {

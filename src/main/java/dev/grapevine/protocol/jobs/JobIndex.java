@@ -287,6 +287,13 @@ final class JobIndex {
         return ownersWithLanes;
     }
 
+    /** Returns the owners of due jobs that are absent or have released them. */
+    List<JobOwner> goneOwners() {
+        List<JobOwner> gone = new ArrayList<>(ownersWithLanes);
+        gone.removeIf(owner -> !owner.isGone());
+        return gone;
+    }
+
     /** Records that a member's release was written or renewed, or removed. */
     void released(Origin origin, boolean isReleased) {
         JobOwner owner = owner(origin);

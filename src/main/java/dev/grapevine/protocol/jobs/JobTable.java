@@ -49,12 +49,11 @@ final class JobTable {
     }
 
     /** Reads at most this many changes, and returns whether the index then reflects the version. */
-    @SuppressWarnings("ReferenceEquality") // versions are immutable
     boolean read(SortedTree<Siblings> current, int limit) {
         for (int i = 0; i < limit; i++) {
             if (unread.hasNext()) {
                 read(unread.next());
-            } else if (version == current) {
+            } else if (isAt(current)) {
                 unread = Collections.emptyIterator(); // it holds the earlier version
                 return true;
             } else {
@@ -63,6 +62,11 @@ final class JobTable {
             }
         }
         return false;
+    }
+
+    @SuppressWarnings("ReferenceEquality") // versions are immutable
+    boolean isAt(SortedTree<Siblings> current) {
+        return version == current;
     }
 
     /** Takes a version that differs from the last one only by this member's writes. */

@@ -109,13 +109,14 @@ final class QueueIndex {
     }
 
     JobCounts counts() {
-        long since = lanes.stream()
-                .filter(lane -> lane.key.group() != JobLane.PLACEHOLDERS)
-                .flatMap(lane ->
-                        lane.due.stream().filter(entry -> !entry.isPlaceholder).limit(1))
-                .mapToLong(entry -> entry.time)
-                .min()
-                .orElse(0);
+        long since = waiting == 0 ? 0 : Long.MAX_VALUE;
+        for (JobLane lane : lanes) {
+            JobEntry oldest = lane.key.group() == JobLane.PLACEHOLDERS ? null : lane.due.first();
+            while (oldest != null && oldest.isPlaceholder) {
+                oldest = lane.due.higher(oldest);
+            }
+            since = oldest == null ? since : Math.min(since, oldest.time);
+        }
         return new JobCounts(name.name(), waiting, delayed, retrying, dead.size(), bytes, since);
     }
 }

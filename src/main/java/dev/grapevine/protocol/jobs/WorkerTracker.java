@@ -71,8 +71,8 @@ final class WorkerTracker {
     /** Marks the runs that have become long, and returns the nanoseconds until the next check. */
     long markLongRuns() {
         long now = index.now().nanos();
-        JobOwner self = index.findOwner(index.self);
-        if (executions.isEmpty() || self == null || self.lanes.size() < 2) {
+        JobOwner self = executions.isEmpty() ? null : index.findOwner(index.self);
+        if (self == null || self.lanes.size() < 2) {
             return Long.MAX_VALUE;
         } else if (now - markedAt >= LONG_NANOS) {
             markedAt = now;
@@ -109,7 +109,7 @@ final class WorkerTracker {
 
     /** Takes over the running jobs of owners that are gone, and marks this member's own once it has left. */
     void claim() {
-        if (executions.isEmpty() || index.ownersWithLanes().stream().noneMatch(JobOwner::isGone)) {
+        if (executions.isEmpty() || index.goneOwners().isEmpty()) {
             return;
         }
         for (Run run : executions.values()) {

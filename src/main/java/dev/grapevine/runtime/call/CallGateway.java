@@ -107,6 +107,16 @@ final class CallGateway {
         }
     }
 
+    /** Runs an action on the event loop, and applies its commands without another task. */
+    void drainAfter(Runnable action) {
+        isDrainScheduled.set(true);
+        try {
+            action.run();
+        } finally {
+            drain();
+        }
+    }
+
     private void drain() {
         isDrainScheduled.set(false);
         if (isClosed) {

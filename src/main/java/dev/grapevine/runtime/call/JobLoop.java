@@ -1,6 +1,8 @@
 package dev.grapevine.runtime.call;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.jobs.DeadEntry;
@@ -12,10 +14,12 @@ import dev.grapevine.protocol.jobs.JobTag;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Time;
 import dev.grapevine.request.CallOutcome;
 import dev.grapevine.request.RemoteFailureException;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.support.StoppedErrors;
+import dev.grapevine.runtime.support.TurnScheduler;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,16 +28,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
-import reactor.core.Disposable;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 import reactor.core.publisher.Sinks;
@@ -81,7 +81,7 @@ public final class JobLoop {
     private final Barrier quorums = new Barrier();
     private boolean wasQuorumPartial;
     private final Sinks.Empty<Void> termination = Sinks.empty();
-    private final AtomicBoolean isScheduled = new AtomicBoolean();
+    private final TurnScheduler turns;
     private final AtomicLong lastId = new AtomicLong();
     private final AtomicLong lastBulk = new AtomicLong();
 
@@ -102,8 +102,6 @@ public final class JobLoop {
     private boolean isWriting;
     private volatile boolean isActive;
     private volatile boolean isFinishDue;
-    private @Nullable Disposable timer;
-    private long timerAt;
     private boolean isSampling;
     private volatile boolean isClosed;
 
@@ -122,6 +120,7 @@ public final class JobLoop {
         this.gateway = context.gateway();
         this.usage = usage;
         this.reporter = reporter;
+        this.turns = new TurnScheduler(eventLoop, environment.nanos(), this::turn);
         this.core = new JobCore(
                 self,
                 reporter::isOpen,
@@ -137,14 +136,12 @@ public final class JobLoop {
 
     /** Runs until the node stops. Fails after an internal error. */
     Mono<Void> run() {
-        Flux<?> changes = store.changes()
-                .filter(change -> !isWriting && (isActive || store.entries().size() > 0))
-                .doOnNext(change -> wake());
         return Mono.when(
-                changes,
+                store.versions().filter(this::isNews).doOnNext(version -> wake()),
+                store.contextChanges().filter(change -> isActive).doOnNext(change -> wake()),
                 store.run().takeUntilOther(closed()),
                 store.running().filter(usage::updateRunning).doOnNext(counts -> wake()),
-                copies.run(store::copied, this::wake),
+                copies.run(store::copied, this::copied),
                 agreements.run(store::agreed, this::wake),
                 quorums.run(
                         () -> store.agreedByQuorum()
@@ -152,6 +149,18 @@ public final class JobLoop {
                                 .then(),
                         this::wake),
                 closed());
+    }
+
+    private boolean isNews(SortedTree<Siblings> version) {
+        return !isWriting && !core.hasSeen(version) && (isActive || version.size() > 0);
+    }
+
+    /** Only callers wait for a copy, so the core needs no turn unless more of them are waiting. */
+    private void copied() {
+        gateway.signals.flush();
+        if (!copies.isIdle() || !commands.isEmpty()) {
+            wake();
+        }
     }
 
     /** Returns a new job id. Thread-safe. */
@@ -196,33 +205,30 @@ public final class JobLoop {
     }
 
     private void wake() {
-        if (isClosed) {
+        isActive = true;
+        if (isClosed || !turns.wake()) {
+            isClosed = true;
             failCommands();
-        } else if (!isScheduled.get() && isScheduled.compareAndSet(false, true)) {
-            try {
-                eventLoop.schedule(this::turn);
-            } catch (RejectedExecutionException stopped) {
-                isClosed = true;
-                failCommands();
-            }
         }
     }
 
+    /** A job's entry, the query for its copy and its attempt leave in one socket write per peer. */
     private void turn() {
-        isScheduled.set(false);
-        isActive = true;
         if (isClosed) {
             return;
         }
         try {
-            JobCore.Context context = store.context();
-            wakeIn(core.begin(store.entries(), context, environment.now()) ? advance(context) : 0);
+            store.corked(() -> gateway.drainAfter(() -> {
+                JobCore.Context context = store.context();
+                Time now = environment.now();
+                turns.wakeAfter(now.nanos(), core.begin(store.entries(), context, now) ? advance(context, now) : 0);
+            }));
         } catch (RuntimeException | Error error) {
             termination.tryEmitError(new IllegalStateException("Failed to process enqueued jobs", error));
         }
     }
 
-    private long advance(JobCore.Context context) {
+    private long advance(JobCore.Context context, Time now) {
         for (Runnable event = events.poll(); event != null; event = events.poll()) {
             event.run();
         }
@@ -247,11 +253,10 @@ public final class JobLoop {
         copies.flush();
         agreements.flush();
         quorums.flush();
-        gateway.signals.flush();
         if (!isSampling && !executions.isEmpty()) {
             sampleLater();
         }
-        next = Math.min(next, usage.report(environment.nanos().getAsLong()));
+        next = Math.min(next, usage.report(now.nanos()));
         return taken.size() == COMMANDS_PER_TURN ? 0 : next;
     }
 
@@ -294,23 +299,6 @@ public final class JobLoop {
             gateway.signals.add(error == null ? () -> command.sink.success(result) : () -> command.sink.error(error));
         });
         return command;
-    }
-
-    /** Uses a timer even for work that is due, so that sockets have their turn first. */
-    private void wakeIn(long delay) {
-        long at = environment.nanos().getAsLong() + delay;
-        if (delay == Long.MAX_VALUE || (timer != null && timerAt - at <= 0)) {
-            return;
-        }
-        if (timer != null) {
-            timer.dispose();
-        }
-        timerAt = at;
-        Runnable due = () -> {
-            timer = null;
-            wake();
-        };
-        timer = eventLoop.schedule(due, Math.max(1, delay), TimeUnit.NANOSECONDS);
     }
 
     private void post(Runnable event) {
@@ -378,7 +366,7 @@ public final class JobLoop {
     }
 
     boolean isUnused() {
-        return !isActive && !isScheduled.get();
+        return !isActive;
     }
 
     private boolean settle() {
@@ -388,9 +376,7 @@ public final class JobLoop {
 
     void close() {
         isClosed = true;
-        if (timer != null) {
-            timer.dispose();
-        }
+        turns.stopTimer();
         copies.close(StoppedErrors.create());
         agreements.close(StoppedErrors.create());
         quorums.close(StoppedErrors.create());

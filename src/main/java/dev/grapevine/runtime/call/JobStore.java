@@ -17,8 +17,14 @@ public interface JobStore {
 
     JobCore.Context context();
 
-    /** Signals, within the step that causes it, that the entries or the context may have changed. */
-    Flux<?> changes();
+    /** Emits the entries after they have changed, possibly within a step. */
+    Flux<SortedTree<Siblings>> versions();
+
+    /** Signals, possibly within a step, that the context may have changed. */
+    Flux<?> contextChanges();
+
+    /** Runs steps, and sends their frames together. */
+    void corked(Runnable steps);
 
     /** Applies writes before it returns. Must not be called within a step. */
     void write(List<Input.Write> writes);

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntUnaryOperator;
@@ -91,11 +92,20 @@ final class ReplicatedJobStore implements JobStore {
     }
 
     @Override
-    public Flux<?> changes() {
+    public Flux<SortedTree<Siblings>> versions() {
+        return view.versions(Schedulers.immediate());
+    }
+
+    @Override
+    public void corked(Runnable steps) {
+        Objects.requireNonNull(node.status().bound()).links().corked(steps);
+    }
+
+    @Override
+    public Flux<?> contextChanges() {
         Scheduler inStep = Schedulers.immediate();
         NodeViews views = node.views();
         return Flux.merge(
-                view.versions(inStep),
                 views.members().views(inStep),
                 views.filling().changes(inStep),
                 views.joinState().changes(inStep),
