@@ -14,28 +14,49 @@ import java.util.List;
  * <p>In partial-view mode, only a member that has confirmed a claim in the last 10 s does so. The others have no links
  * to a quorum.
  */
-record ClaimSweeper(ClaimTable table, LeaseAgenda agenda, Quorum rule) {
+final class ClaimSweeper {
 
     private static final long INTERVAL = 10_000_000_000L;
     private static final long OWN_RETENTION = 5_000_000_000L;
     private static final long FOREIGN_RETENTION = 30_000_000_000L;
     private static final int REMOVALS_PER_STEP = 256;
 
+    private final ClaimTable table;
+    private final LeaseAgenda agenda;
+    private final Quorum rule;
+    private boolean isScheduled;
+    private long sweptAt;
+    private long confirmations;
+
+    ClaimSweeper(ClaimTable table, LeaseAgenda agenda, Quorum rule) {
+        this.table = table;
+        this.agenda = agenda;
+        this.rule = rule;
+        this.sweptAt = agenda.nanos();
+    }
+
+    /** Keeps its phase while it rests, or the next claim would make all members sweep at the same time. */
     void schedule() {
-        long confirmations = agenda.confirmations();
-        agenda.timer().set(INTERVAL, () -> {
-            if (agenda.partialViewSize > 0 && agenda.confirmations() == confirmations) {
-                schedule(); // it is left to a member that has the links
-            } else {
-                sweep();
-            }
-        });
+        if (!isScheduled && table.hasMoreThanFloor()) {
+            isScheduled = true;
+            agenda.timer().set(INTERVAL - (agenda.nanos() - sweptAt) % INTERVAL, this::sweep);
+        }
+    }
+
+    private void finish() {
+        isScheduled = false;
+        sweptAt = agenda.nanos();
+        confirmations = agenda.confirmations();
     }
 
     private void sweep() {
+        if (agenda.partialViewSize > 0 && agenda.confirmations() == confirmations) {
+            finish(); // it is left to a member that has the links
+            return;
+        }
         List<Entry> unused = new ArrayList<>(table.all().filter(this::isUnused).toList());
         if (unused.size() < 2 && table.named(ClaimTable.FLOOR).containsAll(unused)) {
-            schedule();
+            finish();
             return;
         }
         long floor = Math.max(table.floor(), new Rivals(unused).highestToken());
@@ -66,7 +87,7 @@ record ClaimSweeper(ClaimTable table, LeaseAgenda agenda, Quorum rule) {
         if (unused.hasNext()) {
             agenda.timer().set(1, () -> remove(unused));
         } else {
-            schedule();
+            finish();
         }
     }
 }

@@ -54,11 +54,15 @@ final class ClaimTable {
         if (entry != null) {
             entries.add(entry);
         }
-        byName.compute(key.name(), (same, earlier) -> entries.isEmpty() ? null : List.copyOf(entries));
+        byName.compute(key.name(), (same, earlier) -> entries.isEmpty() ? null : entries);
     }
 
     List<Entry> named(String name) {
         return byName.getOrDefault(name, List.of());
+    }
+
+    boolean hasMoreThanFloor() {
+        return byName.size() > (named(FLOOR).size() == 1 ? 1 : 0);
     }
 
     Stream<Entry> all() {

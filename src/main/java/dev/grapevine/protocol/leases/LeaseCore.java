@@ -61,6 +61,7 @@ public final class LeaseCore {
     private final LeaseAgenda agenda;
     private final ClaimTable table;
     private final LeaseRenewer renewer;
+    private final ClaimSweeper sweeper;
     private final Map<String, LeaseContender> contenders = new LinkedHashMap<>();
 
     /** Creates the core of the {@linkplain ClaimKey#owner owner} {@code self}, which removes unused entries under a rule. */
@@ -72,7 +73,7 @@ public final class LeaseCore {
         this.agenda = new LeaseAgenda(now);
         this.table = new ClaimTable(self, agenda);
         this.renewer = new LeaseRenewer(table, agenda, rewritesPerRenewal);
-        new ClaimSweeper(table, agenda, sweepRule).schedule();
+        this.sweeper = new ClaimSweeper(table, agenda, sweepRule);
     }
 
     /** Begins a step with all changes of the local replica since the last one. */
@@ -112,6 +113,12 @@ public final class LeaseCore {
         }
     }
 
+    /** Returns whether a request holds a claim that is not marked as held, which refuses no rival. Changes nothing. */
+    public boolean isBrief(Request request) {
+        LeaseContender contender = contenders.get(request.name());
+        return contender != null && contender.isBrief(request);
+    }
+
     /** Stops renewing a lease whose holder saw its deadline pass before the last renewal reached it. */
     public void expired(Request request) {
         LeaseContender contender = contenders.get(request.name());
@@ -137,7 +144,9 @@ public final class LeaseCore {
 
     /** Ends the step. Its writes precede its other effects. */
     public List<LeaseEffect> end() {
-        return agenda.endStep();
+        List<LeaseEffect> effects = agenda.endStep();
+        sweeper.schedule();
+        return effects;
     }
 
     /** Returns the nanoseconds from the last step until another is needed, or {@link Long#MAX_VALUE}. */

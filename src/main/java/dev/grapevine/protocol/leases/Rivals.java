@@ -1,12 +1,16 @@
 package dev.grapevine.protocol.leases;
 
 import dev.grapevine.protocol.leases.Claim.State;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The other members' entries for one name, and the decisions that follow from them. */
 record Rivals(List<Entry> entries) {
+    private static final Comparator<Entry> BY_PRECEDENCE =
+            Comparator.comparing(Entry::isHeld).thenComparingLong(entry -> entry.claim.token());
 
     /**
      * A claim as this member has observed it, by its monotonic clock.
@@ -32,14 +36,17 @@ record Rivals(List<Entry> entries) {
 
     /** Returns an entry that excludes this member at the given time, preferably the latest holder's. */
     @Nullable Entry blocker(long now) {
-        return entries.stream()
-                .filter(entry -> entry.blocks(now))
-                .max(Comparator.comparing(Entry::isHeld).thenComparingLong(entry -> entry.claim.token()))
-                .orElse(null);
+        List<Entry> blockers = new ArrayList<>(entries);
+        blockers.removeIf(entry -> !entry.blocks(now));
+        return blockers.isEmpty() ? null : Collections.max(blockers, BY_PRECEDENCE);
     }
 
     long highestToken() {
-        return entries.stream().mapToLong(entry -> entry.claim.token()).max().orElse(0);
+        long highest = 0;
+        for (Entry entry : entries) {
+            highest = Math.max(highest, entry.claim.token());
+        }
+        return highest;
     }
 
     /** Returns whether another member has held a later lease, as on the other side of a partition under {@code all()}. */
@@ -57,10 +64,11 @@ record Rivals(List<Entry> entries) {
 
     /** Returns the waiting members that come before a ticket, or all of them for the ticket 0. */
     List<Entry> waitingBefore(long ticket, String owner) {
-        return entries.stream()
-                .filter(entry -> entry.claim.state() == State.WAITING && !entry.isPassedOver)
-                .filter(entry -> ticket == 0 || precedes(entry, ticket, owner))
-                .toList();
+        List<Entry> earlier = new ArrayList<>(entries);
+        earlier.removeIf(entry -> entry.claim.state() != State.WAITING
+                || entry.isPassedOver
+                || (ticket != 0 && !precedes(entry, ticket, owner)));
+        return earlier;
     }
 
     private static boolean precedes(Entry entry, long ticket, String owner) {

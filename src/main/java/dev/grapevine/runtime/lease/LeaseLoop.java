@@ -1,7 +1,5 @@
 package dev.grapevine.runtime.lease;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
@@ -22,9 +20,10 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.replicated.Replicas;
-import java.util.ArrayDeque;
+import dev.grapevine.runtime.support.TurnScheduler;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,17 +31,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import reactor.core.Disposable;
-import reactor.core.Disposables;
 import reactor.core.scheduler.Scheduler;
 
 /**
@@ -55,8 +51,11 @@ final class LeaseLoop {
 
     private static final int INPUTS_PER_TURN = 512;
 
+    /** A member without requests reads the claims in batches. Seeing one late only delays its expiry by as much. */
+    private static final long OBSERVATION_NANOS = 10_000_000L;
+
     private final LeaseNode node;
-    private final Scheduler eventLoop;
+    private final TurnScheduler turns;
     private final Predicate<Replicas> isOrphaned;
     private final String self;
     private final LeaseCore core;
@@ -64,10 +63,9 @@ final class LeaseLoop {
     /** Bounded by the limit of requests. */
     private final Queue<Runnable> inputs = new ConcurrentLinkedQueue<>();
 
-    /** Apart from the inputs, so that a burst of requests does not delay a renewal. */
-    private final Queue<Runnable> results = new ArrayDeque<>();
+    /** The next step takes all of these first, so that a burst of requests does not delay a renewal. */
+    private final Queue<Runnable> results = new ConcurrentLinkedQueue<>();
 
-    private final AtomicBoolean isScheduled = new AtomicBoolean();
     private final Map<LeaseRequest, Request> submitted = new HashMap<>();
     private final Map<Long, LeaseRequest> requests = new HashMap<>();
     private final Map<LeaseName, LeaseRequest> holders = new ConcurrentHashMap<>();
@@ -75,17 +73,14 @@ final class LeaseLoop {
     /** The error of each quorum's last confirmation, if it failed. */
     private final Map<Quorum, Throwable> failures = new ConcurrentHashMap<>();
 
-    private final Disposable.Swap timer = Disposables.swap();
-
     private SortedTree<Siblings> observed = SortedTree.empty();
-    private @Nullable Long timerAt;
     private volatile boolean isBacklogged;
     private boolean isWriting;
     private long lastId;
 
     LeaseLoop(LeaseNode node, Scheduler eventLoop, Quorum sweepRule, Predicate<Replicas> isOrphaned) {
         this.node = node;
-        this.eventLoop = eventLoop;
+        this.turns = new TurnScheduler(eventLoop, () -> node.now().nanos(), this::turn);
         this.isOrphaned = isOrphaned;
         this.self = ClaimKey.ownerOf(node.self().origin());
         this.core = new LeaseCore(self, sweepRule, node.now());
@@ -96,10 +91,23 @@ final class LeaseLoop {
         if (hasLeft) {
             post(core::leave);
         }
-        post(() -> node.claimChanges()
-                .filter(version -> !isWriting)
-                .doOnTerminate(timer::dispose)
-                .subscribe(version -> wake()));
+        post(() -> node.claimChanges().doOnTerminate(turns::stopTimer).subscribe(version -> claimsChanged()));
+    }
+
+    private void claimsChanged() {
+        if (isWriting || isObserved(node.claims())) {
+            return;
+        }
+        if (requests.isEmpty()) {
+            turns.wakeAfter(node.now().nanos(), OBSERVATION_NANOS);
+        } else {
+            wake();
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality") // versions are immutable
+    private boolean isObserved(SortedTree<Siblings> version) {
+        return version == observed;
     }
 
     /** Thread-safe. */
@@ -119,17 +127,28 @@ final class LeaseLoop {
         });
     }
 
-    /** Thread-safe. */
+    /** The caller of a brief lock does not wait for the turn, which saves two thread hand-offs. Thread-safe. */
     void release(LeaseRequest request) {
-        post(() -> {
-            holders.remove(request.id, request);
-            Request input = submitted.remove(request);
-            if (input == null) {
-                request.markReleased();
-            } else {
-                core.release(input, Math.max(request.options.gracePeriod().toNanos(), request.remainingDelay()));
-            }
-        });
+        boolean isBrief;
+        synchronized (this) { // no step may mark the claim as held between the check and the release
+            Request input = submitted.get(request);
+            isBrief = input != null && core.isBrief(input);
+            (isBrief ? results : inputs).add(() -> applyRelease(request));
+        }
+        if (isBrief) {
+            request.markReleased();
+        }
+        wake();
+    }
+
+    private void applyRelease(LeaseRequest request) {
+        holders.remove(request.id, request);
+        Request input = submitted.remove(request);
+        if (input == null) {
+            request.markReleased();
+        } else {
+            core.release(input, Math.max(request.options.gracePeriod().toNanos(), request.remainingDelay()));
+        }
     }
 
     /** Applies an input before it returns. Runs on the event loop. */
@@ -143,21 +162,10 @@ final class LeaseLoop {
         wake();
     }
 
+    /** A backlog continues on the timer. If the event loop has stopped, the stop has ended the requests. */
     private void wake() {
-        if (isScheduled.compareAndSet(false, true)) {
-            try {
-                Runnable turn = () -> {
-                    isScheduled.set(false);
-                    turn();
-                };
-                if (isBacklogged) {
-                    eventLoop.schedule(turn, 1, NANOSECONDS); // a timer lets the sockets have their turn first
-                } else {
-                    eventLoop.schedule(turn);
-                }
-            } catch (RejectedExecutionException stopped) {
-                timer.dispose(); // the stop has ended the requests
-            }
+        if (!isBacklogged) {
+            turns.wake();
         }
     }
 
@@ -165,13 +173,13 @@ final class LeaseLoop {
         List<LeaseEffect.Write> changes = changes();
         Time now = node.now(); // not before the changes were seen
         node.corked(() -> apply(step(changes, now)));
-        wakeAfter(now, core.untilStep());
-        if (!inputs.isEmpty()) {
-            wake();
+        if (!inputs.isEmpty() || !results.isEmpty()) {
+            wake(); // in case it arrived as the backlog ended
         }
+        turns.wakeAfter(now.nanos(), isBacklogged ? 0 : core.untilStep());
     }
 
-    /** Synchronized with {@link #otherHolder}. */
+    /** Synchronized with {@link #otherHolder} and {@link #release}. */
     private synchronized List<LeaseEffect> step(List<LeaseEffect.Write> changes, Time now) {
         core.setPartialViewSize(node.partialViewSize());
         core.begin(changes, now);
@@ -189,10 +197,12 @@ final class LeaseLoop {
     private List<LeaseEffect.Write> changes() {
         List<LeaseEffect.Write> changes = new ArrayList<>();
         SortedTree<Siblings> current = node.claims();
-        current.changesSince(observed)
-                .forEachRemaining(change ->
-                        changes.add(new LeaseEffect.Write(ClaimKey.decode(change.key()), decode(change.after()))));
-        observed = current;
+        if (!isObserved(current)) {
+            current.changesSince(observed)
+                    .forEachRemaining(change ->
+                            changes.add(new LeaseEffect.Write(ClaimKey.decode(change.key()), decode(change.after()))));
+            observed = current;
+        }
         return changes;
     }
 
@@ -200,16 +210,11 @@ final class LeaseLoop {
         return siblings == null ? null : Claim.decode(siblings.winner().value());
     }
 
-    private void wakeAfter(Time now, long delay) {
-        long at = now.nanos() + delay;
-        if (delay != Long.MAX_VALUE && !timer.isDisposed() && (timerAt == null || at - timerAt < 0)) {
-            timerAt = at;
-            Runnable due = () -> {
-                timerAt = null;
-                wake();
-            };
-            timer.update(eventLoop.schedule(due, Math.max(1, at - node.now().nanos()), NANOSECONDS));
-        }
+    private boolean differsOnlyBy(List<Input.Write> writes) {
+        Set<Bytes> changed = new HashSet<>();
+        node.claims().changesSince(observed).forEachRemaining(change -> changed.add(change.key()));
+        writes.forEach(write -> changed.remove(write.key()));
+        return changed.isEmpty();
     }
 
     private void apply(List<LeaseEffect> effects) {
@@ -225,6 +230,8 @@ final class LeaseLoop {
             isWriting = true;
             node.writeClaims(writes);
             isWriting = false;
+            assert differsOnlyBy(writes) : "A step of local writes has changed other claims";
+            observed = node.claims(); // the core knows its own writes
         }
 
         for (LeaseEffect effect : effects) {

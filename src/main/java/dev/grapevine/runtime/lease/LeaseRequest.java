@@ -9,6 +9,8 @@ import dev.grapevine.protocol.leases.LeaseTerms;
 import dev.grapevine.protocol.step.Time;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -31,7 +33,7 @@ final class LeaseRequest implements Lease {
     private final LeaseNode node;
     private final Sinks.Empty<Void> granted = Sinks.empty();
     private final Sinks.Empty<Void> lost = Sinks.empty();
-    private final Sinks.Empty<Void> released = Sinks.empty();
+    private final AtomicReference<@Nullable Runnable> onReleased = new AtomicReference<>();
 
     private volatile long token;
     private volatile boolean isCancelled;
@@ -159,13 +161,14 @@ final class LeaseRequest implements Lease {
         return isInvalidated;
     }
 
-    synchronized void invalidate() {
+    synchronized void invalidate(Runnable whenReleased) {
+        onReleased.set(whenReleased);
         isInvalidated = true;
         confirmedAt = null;
     }
 
     void markReleased() {
-        signal(released::tryEmitEmpty);
+        Optional.ofNullable(onReleased.getAndSet(null)).ifPresent(this::signal);
     }
 
     boolean wasGranted() {
@@ -178,10 +181,6 @@ final class LeaseRequest implements Lease {
 
     Mono<Void> lost() {
         return lost.asMono();
-    }
-
-    Mono<Void> released() {
-        return released.asMono();
     }
 
     private void signal(Runnable signal) {

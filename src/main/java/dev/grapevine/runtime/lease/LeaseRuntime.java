@@ -156,7 +156,7 @@ public final class LeaseRuntime {
 
     private Mono<Void> release(LeasedWork leased) {
         LeaseRequest request = leased.lease();
-        return Mono.defer(() -> remove(request))
+        return Mono.<Void>create(sink -> remove(request, sink::success))
                 .takeUntilOther(stopped.asMono())
                 .doOnTerminate(() -> {
                     if (hasResigned() && request.loss() != null) {
@@ -167,10 +167,9 @@ public final class LeaseRuntime {
                 });
     }
 
-    private Mono<Void> remove(LeaseRequest request) {
-        request.invalidate();
+    private void remove(LeaseRequest request, Runnable whenReleased) {
+        request.invalidate(whenReleased);
         loop().ifPresentOrElse(running -> running.release(request), request::markReleased);
-        return request.released();
     }
 
     /** Returns whether some member is known to hold a name, whether or not it is present. */

@@ -90,6 +90,39 @@ class LeaseCoreTest {
     }
 
     @Test
+    void aLockIsBriefFromItsGrantUntilItIsMarkedAsHeld() {
+        step(0, () -> core.acquire(request(1)));
+        assertThat(core.isBrief(request(1))).isFalse();
+        confirm(1, 1);
+        assertThat(core.isBrief(request(1))).isTrue();
+        assertThat(core.isBrief(request(2))).isFalse();
+        observe(11);
+        assertThat(core.isBrief(request(1))).isFalse();
+    }
+
+    @Test
+    void theReleaseOfABriefLockForestallsItsMarkEvenInALateStep() {
+        step(0, () -> core.acquire(request(1)));
+        confirm(1, 1);
+
+        assertThat(step(3_000, () -> core.release(request(1), 0)))
+                .containsExactly(write(OWN, State.RELEASED, 1, 2, 0), new Released(1));
+    }
+
+    @Test
+    void aMemberNeedsNoTimerWhileThereIsNothingToSweep() {
+        observe(0);
+        assertThat(core.untilStep()).isEqualTo(Long.MAX_VALUE);
+
+        observe(23_000, write(RIVAL, State.RELEASED, 7, 1, 0));
+        assertThat(core.untilStep()).isEqualTo(SECONDS.toNanos(7));
+
+        observe(70_000);
+        assertThat(confirm(70_001, 1)).containsExactly(new Write(RIVAL, null));
+        assertThat(core.untilStep()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
     void theReleaseOfALockThatWasMarkedAsHeldIsConfirmed() {
         hold(MAJORITY);
 
