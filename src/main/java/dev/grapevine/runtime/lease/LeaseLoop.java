@@ -4,6 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.internal.Durations;
+import dev.grapevine.internal.Invariants;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.lease.LeaseHeldException;
 import dev.grapevine.lease.LeaseUnavailableException;
@@ -230,7 +231,7 @@ final class LeaseLoop {
             isWriting = true;
             node.writeClaims(writes);
             isWriting = false;
-            assert differsOnlyBy(writes) : "A step of local writes has changed other claims";
+            assert Invariants.UNCHECKED || differsOnlyBy(writes) : "A step of local writes has changed other claims";
             observed = node.claims(); // the core knows its own writes
         }
 
