@@ -2,10 +2,7 @@ package dev.grapevine.transport;
 
 import dev.grapevine.protocol.frame.Lane;
 import java.util.ArrayDeque;
-import java.util.EnumMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
+import java.util.Arrays;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -46,9 +43,9 @@ public final class LaneScheduler {
     /** At the limit, the control and critical lanes may each have {@code limit / RESERVE_PART} bytes in flight. */
     private static final int RESERVE_PART = 4;
 
-    private static final List<Lane> ORDER = List.of(Lane.values());
+    /** In the order of the lanes. */
+    private final Account[] accounts;
 
-    private final Map<Lane, Account> accounts = new EnumMap<>(Lane.class);
     private final InFlightLimit limit;
     private long inFlight;
     private boolean everFull;
@@ -63,9 +60,9 @@ public final class LaneScheduler {
      */
     public LaneScheduler(LinkLimits limits) {
         this.limit = new InFlightLimit(limits.maxBytesInFlight());
-        for (Lane lane : ORDER) {
-            accounts.put(lane, new Account(limits.weights().of(lane) * QUANTUM_BYTES));
-        }
+        this.accounts = Arrays.stream(Lane.values())
+                .map(lane -> new Account(lane, limits.weights().of(lane) * QUANTUM_BYTES))
+                .toArray(Account[]::new);
     }
 
     /**
@@ -91,33 +88,33 @@ public final class LaneScheduler {
             lastFull = now;
             everFull = true;
         }
-        Predicate<Lane> waiting = lane -> maySend(lane, full) && ready.test(lane);
-        return full ? furthestBehind(waiting) : inTurn(waiting);
+        return full ? furthestBehind(ready) : inTurn(ready);
     }
 
     /**
      * Selects a lane at the limit, without starting a round: that would refill the balances of blocked lanes, which
      * cannot use them. A lane that sends now is charged, and gets less in the following rounds.
      */
-    private @Nullable Lane furthestBehind(Predicate<Lane> waiting) {
-        Lane furthest = null;
-        for (Lane lane : ORDER) {
-            if (waiting.test(lane)
-                    && (furthest == null
-                            || account(lane).credit() > account(furthest).credit())) {
-                furthest = lane;
+    private @Nullable Lane furthestBehind(Predicate<Lane> ready) {
+        Account furthest = null;
+        for (Account account : accounts) {
+            if (account.frames > 0
+                    && hasReserve(account)
+                    && ready.test(account.lane)
+                    && (furthest == null || account.credit() > furthest.credit())) {
+                furthest = account;
             }
         }
-        return furthest;
+        return furthest == null ? null : furthest.lane;
     }
 
-    private @Nullable Lane inTurn(Predicate<Lane> waiting) {
+    private @Nullable Lane inTurn(Predicate<Lane> ready) {
         while (true) {
             boolean any = false;
-            for (Lane lane : ORDER) {
-                if (waiting.test(lane)) {
-                    if (account(lane).balance > 0) {
-                        return lane;
+            for (Account account : accounts) {
+                if (account.frames > 0 && ready.test(account.lane)) {
+                    if (account.balance > 0) {
+                        return account.lane;
                     }
                     any = true;
                 }
@@ -125,18 +122,15 @@ public final class LaneScheduler {
             if (!any) {
                 return null;
             }
-            accounts.values().forEach(Account::newRound);
+            for (Account account : accounts) {
+                account.newRound();
+            }
         }
     }
 
-    private boolean maySend(Lane lane, boolean full) {
-        Account account = account(lane);
-        long reserve = limit.isDraining() && lane != Lane.CONTROL ? GRANT_BYTES : limit.bytes() / RESERVE_PART;
-        return account.frames > 0 && (!full || (isUrgent(lane) && account.inFlight < reserve));
-    }
-
-    private static boolean isUrgent(Lane lane) {
-        return lane == Lane.CONTROL || lane == Lane.CRITICAL;
+    private boolean hasReserve(Account account) {
+        long reserve = limit.isDraining() && account.lane != Lane.CONTROL ? GRANT_BYTES : limit.bytes() / RESERVE_PART;
+        return (account.lane == Lane.CONTROL || account.lane == Lane.CRITICAL) && account.inFlight < reserve;
     }
 
     /**
@@ -172,14 +166,14 @@ public final class LaneScheduler {
                 limit.roundTrip(now - oldest.time, now);
             }
         }
-        if (limit.isDraining() && ORDER.stream().allMatch(this::isDrained)) {
+        if (limit.isDraining() && Arrays.stream(accounts).allMatch(LaneScheduler::isDrained)) {
             limit.drained(now);
         }
     }
 
     /** The peer does not acknowledge a small remainder, and the control lane never pauses. */
-    private boolean isDrained(Lane lane) {
-        return lane == Lane.CONTROL || account(lane).inFlight < GRANT_BYTES;
+    private static boolean isDrained(Account account) {
+        return account.lane == Lane.CONTROL || account.inFlight < GRANT_BYTES;
     }
 
     /**
@@ -189,7 +183,7 @@ public final class LaneScheduler {
      * @return the time in nanoseconds
      */
     public long busyNanos(long now) {
-        for (Account account : accounts.values()) {
+        for (Account account : accounts) {
             if (account.inFlight >= GRANT_BYTES) {
                 busyNanos += now - countedAt;
                 break;
@@ -204,21 +198,24 @@ public final class LaneScheduler {
         return inFlight;
     }
 
+    @SuppressWarnings("EnumOrdinal") // an index, never stored or sent
     private Account account(Lane lane) {
-        return Objects.requireNonNull(accounts.get(lane));
+        return accounts[lane.ordinal()];
     }
 
     private record Sent(int bytes, long time) {}
 
     /** The credit, balance and in-flight batches of one lane. */
     private static final class Account {
+        private final Lane lane;
         private final int quantum;
         private final ArrayDeque<Sent> sent = new ArrayDeque<>();
         private long frames;
         private long balance;
         private long inFlight;
 
-        private Account(int quantum) {
+        private Account(Lane lane, int quantum) {
+            this.lane = lane;
             this.quantum = quantum;
         }
 

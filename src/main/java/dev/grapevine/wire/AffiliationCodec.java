@@ -27,8 +27,7 @@ public final class AffiliationCodec {
         out.writeByte(LISTINGS.indexOf(affiliation.listing()));
         writeLongs(out, affiliation.seeds(), Affiliation.MAX_SEEDS, "seeds");
         out.writeVarint(affiliation.uptimeMillis(), "uptime");
-        return Bytes.wrap(ByteBufUtil.getBytes(
-                out.toBuffer(size -> Unpooled.wrappedBuffer(new byte[size]).clear())));
+        return Bytes.wrap(ByteBufUtil.getBytes(Unpooled.wrappedBuffer(out.written())));
     }
 
     /**
@@ -38,7 +37,7 @@ public final class AffiliationCodec {
      */
     public static Affiliation decode(Bytes bytes) {
         WireReader in = new WireReader();
-        in.reset(Unpooled.wrappedBuffer(bytes.toArray()));
+        in.reset(bytes.toArray(), 0);
         List<Long> lineage = readLongs(in, Affiliation.MAX_LINEAGE, "lineage");
         Origin expected = in.readBoolean("expected member") ? in.readOrigin() : null;
         int listing = in.readByte("listing");

@@ -14,10 +14,11 @@ import dev.grapevine.protocol.frame.Relayed;
 import dev.grapevine.protocol.frame.StoreList;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,7 +50,8 @@ public final class FrameCodec {
      *     field, or the wire frame is 16 MiB or longer; no buffer is allocated in that case
      */
     public ByteBuf encode(List<Frame> frames, ByteBufAllocator allocator) {
-        return encode(frames, 0, size -> allocator.buffer(size, size));
+        encode(frames, 0);
+        return writer.toBuffer(allocator);
     }
 
     /**
@@ -57,18 +59,16 @@ public final class FrameCodec {
      *
      * @param frames the frames
      * @param reserved the small number of bytes to reserve; their content is undefined
-     * @param buffers supplies an empty buffer for the given size, which includes the reserved bytes
-     * @return the supplied buffer with the encoded frames, owned by the caller
-     * @throws IllegalArgumentException as for {@link #encode(List, ByteBufAllocator)}, counting the reserved bytes; no
-     *     buffer is requested in that case
+     * @return a view of the codec's array from its start, which is valid until the next call
+     * @throws IllegalArgumentException as for {@link #encode(List, ByteBufAllocator)}, counting the reserved bytes
      */
-    public ByteBuf encode(List<Frame> frames, int reserved, IntFunction<ByteBuf> buffers) {
+    public ByteBuffer encode(List<Frame> frames, int reserved) {
         writer.reset(reserved);
         writer.writeByte(FORMAT_VERSION);
         for (int i = 0; i < frames.size(); i++) {
             write(frames.get(i));
         }
-        return writer.toBuffer(buffers);
+        return writer.written();
     }
 
     private void write(Frame frame) {
@@ -138,8 +138,13 @@ public final class FrameCodec {
      * @throws MalformedFrameException if the input violates the format
      */
     public Decoded decode(ByteBuf buffer) {
+        return decode(ByteBufUtil.getBytes(buffer), 0);
+    }
+
+    /** Like {@link #decode(ByteBuf)}, for the rest of an array that the frames may share, so it must never change. */
+    public Decoded decode(byte[] array, int offset) {
         WireReader in = reader;
-        in.reset(buffer);
+        in.reset(array, offset);
         int version = in.readByte("format version");
         if (version != FORMAT_VERSION) {
             throw new MalformedFrameException("format version must be " + FORMAT_VERSION + ", but was " + version);

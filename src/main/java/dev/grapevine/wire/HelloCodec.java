@@ -4,6 +4,8 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.step.DialFailure;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -45,8 +47,9 @@ public final class HelloCodec {
         out.writeVarint(hello.version(), "newest version");
         out.writeText(hello.cluster(), Hello.MAX_CLUSTER_LENGTH, "cluster name");
         ValueWire.writeMember(out, hello.member());
-        return out.toBuffer(size -> allocator.buffer(size + extension.length(), size + extension.length()))
-                .writeBytes(extension.asByteBuffer());
+        ByteBuffer written = out.written();
+        int size = written.remaining() + extension.length();
+        return allocator.buffer(size, size).writeBytes(written).writeBytes(extension.asByteBuffer());
     }
 
     /**
@@ -70,7 +73,7 @@ public final class HelloCodec {
                     "hello must have at most " + MAX_HELLO_BYTES + " bytes, but had " + buffer.readableBytes());
         }
         WireReader in = new WireReader();
-        in.reset(buffer);
+        in.reset(ByteBufUtil.getBytes(buffer), 0);
         for (int shift = 24; shift >= 0; shift -= 8) {
             if (in.readByte("hello") != (MAGIC >>> shift & 0xff)) {
                 throw new MalformedFrameException("not a Grapevine hello: wrong magic number");

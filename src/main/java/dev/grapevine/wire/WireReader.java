@@ -3,7 +3,6 @@ package dev.grapevine.wire;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
-import io.netty.buffer.ByteBuf;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -17,16 +16,13 @@ import org.jspecify.annotations.Nullable;
  * Reads the primitives of the wire format. Every read is checked against the end of the current block, and every count
  * against the block's size before anything is allocated.
  *
- * <p>A direct buffer is first copied into an array, because array reads are so much cheaper than buffer reads that this
- * halves the decoding time of a batch of small frames. The array is reused, so retained values are copied out of it.
- * The exception is a value that makes up most of a long wire frame: it becomes a slice of the array, which is then not
- * reused.
+ * <p>Values are copied out of the array, except one that makes up most of a long wire frame, which becomes a slice.
  */
 final class WireReader {
 
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-    /** Wire frames of at least this size use a separate array, which a large value can take over. */
+    /** The size from which a large value can take over the array of its wire frame. */
     private static final int LONG_BYTES = 16 << 10;
 
     private static final int MAX_VARINT_BYTES = 9;
@@ -40,47 +36,19 @@ final class WireReader {
      */
     private static final long MIXER = 0x9e3779b97f4a7c15L;
 
-    private static final byte[] NONE = {};
-
-    /** The size of the largest array that is reused. */
-    private static final int MAX_REUSED_BYTES = 256 << 10;
-
-    private byte[] scratch = {};
-    private byte[] longScratch = NONE;
-    private byte[] array = scratch;
-    private boolean isOwn;
+    private byte[] array = {};
     private int position;
     private int limit;
     private int skipped;
     private final @Nullable Origin[] origins = new Origin[ORIGINS];
     private String lastName = "";
 
-    /** Starts reading the readable bytes of a buffer, without changing its indices. */
-    void reset(ByteBuf buffer) {
-        int length = buffer.readableBytes();
-        isOwn = false;
-        if (buffer.hasArray()) {
-            array = buffer.array();
-            position = buffer.arrayOffset() + buffer.readerIndex();
-        } else {
-            array = arrayOf(length);
-            buffer.getBytes(buffer.readerIndex(), array, 0, length);
-            position = 0;
-        }
-        limit = position + length;
+    /** Starts reading the rest of an array, which must never change. */
+    void reset(byte[] input, int offset) {
+        array = input;
+        position = offset;
+        limit = input.length;
         skipped = 0;
-    }
-
-    private byte[] arrayOf(int length) {
-        isOwn = length >= LONG_BYTES;
-        if (!isOwn) {
-            scratch = scratch.length < length ? new byte[LONG_BYTES] : scratch;
-            return scratch;
-        }
-        if (longScratch.length < length || longScratch.length > MAX_REUSED_BYTES) {
-            longScratch = new byte[length];
-        }
-        return longScratch;
     }
 
     int remaining() {
@@ -175,8 +143,7 @@ final class WireReader {
         require(length, field);
         int start = position;
         position += (int) length;
-        if (isOwn && length >= array.length / 2) {
-            longScratch = NONE;
+        if (array.length >= LONG_BYTES && length >= array.length / 2) {
             return Bytes.wrap(array, start, (int) length);
         }
         return Bytes.wrap(Arrays.copyOfRange(array, start, position));

@@ -4,9 +4,9 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.internal.Varints;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,13 +44,14 @@ final class WireWriter {
 
     /** Copies the written bytes into a new buffer. */
     ByteBuf toBuffer(ByteBufAllocator allocator) {
-        return toBuffer(size -> allocator.buffer(size, size));
+        checkLength(position);
+        return allocator.buffer(position, position).writeBytes(scratch, 0, position);
     }
 
-    /** Copies the written bytes into a buffer that is supplied for their size. */
-    ByteBuf toBuffer(IntFunction<ByteBuf> buffers) {
+    /** Returns a view of the written bytes. */
+    ByteBuffer written() {
         checkLength(position);
-        return buffers.apply(position).writeBytes(scratch, 0, position);
+        return ByteBuffer.wrap(scratch, 0, position);
     }
 
     void writeByte(int value) {

@@ -1,27 +1,27 @@
 package dev.grapevine.transport.rsocket;
 
+import static dev.grapevine.transport.rsocket.RSocketFrame.HEADER_BYTES;
+import static dev.grapevine.transport.rsocket.RSocketFrame.LENGTH_BYTES;
+import static dev.grapevine.transport.rsocket.RSocketFrame.PREFIX_BYTES;
+
 import dev.grapevine.protocol.step.RejectReason;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.CompositeByteBuf;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.handler.codec.ByteToMessageDecoder;
-import java.util.List;
+import java.util.Arrays;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Splits the byte stream of a connection into RSocket frames, each of which has a 24-bit length prefix.
+ * Splits the byte stream of a connection into RSocket frames, each of which has a 24-bit length prefix. Each frame
+ * is copied once, into an array of its own, so no read buffer is held and a decoded payload can share the array.
  *
  * <p>The length is validated on arrival, before memory is allocated for the frame. It is only trusted once the first
  * bytes look like RSocket, so that an HTTP request or a TLS ClientHello is not reported as an oversized frame.
  */
-final class FrameSplitter extends ByteToMessageDecoder {
+final class FrameSplitter {
 
-    /**
-     * The maximum number of buffers per incomplete frame. A peer may send byte by byte, and each read has its own
-     * buffer.
-     */
-    private static final int MAX_COMPONENTS = 256;
+    /** The most that a length prefix alone allocates. It holds a full batch. */
+    private static final int MAX_INITIAL_BYTES = 80 << 10;
 
     static final String TLS_HELLO = "a TLS handshake";
 
@@ -29,6 +29,16 @@ final class FrameSplitter extends ByteToMessageDecoder {
 
     private final boolean fromAcceptor;
     private final BiConsumer<RejectReason, String> onRejected;
+    private final Consumer<RSocketFrame> onFrame;
+    private final byte[] prefix = new byte[PREFIX_BYTES];
+
+    /** The incomplete frame, or null while its prefix is incomplete. */
+    private byte @Nullable [] frame;
+
+    /** The bytes that have arrived of the prefix, and later of the frame. */
+    private int filled;
+
+    private int length;
     private int limit;
     private boolean awaitingFirstFrame = true;
     private boolean failed;
@@ -40,70 +50,78 @@ final class FrameSplitter extends ByteToMessageDecoder {
      * @param limit the initial maximum frame length, in bytes
      * @param onRejected called once on a malformed or oversized frame, after which no more frames are emitted
      */
-    FrameSplitter(boolean fromAcceptor, int limit, BiConsumer<RejectReason, String> onRejected) {
+    FrameSplitter(
+            boolean fromAcceptor,
+            int limit,
+            Consumer<RSocketFrame> onFrame,
+            BiConsumer<RejectReason, String> onRejected) {
         this.fromAcceptor = fromAcceptor;
         this.limit = limit;
+        this.onFrame = onFrame;
         this.onRejected = onRejected;
-        setCumulator(FrameSplitter::append);
-    }
-
-    /** Appends a read to the buffered bytes without copying. */
-    private static ByteBuf append(ByteBufAllocator allocator, ByteBuf held, ByteBuf read) {
-        ByteBuf all = COMPOSITE_CUMULATOR.cumulate(allocator, held, read);
-        if (all instanceof CompositeByteBuf pieces && pieces.numComponents() > MAX_COMPONENTS) {
-            pieces.consolidate();
-        }
-        return all;
     }
 
     boolean hasPartialFrame() {
-        return actualReadableBytes() > 0;
+        return filled > 0;
     }
 
     void limit(int bytes) {
         limit = bytes;
     }
 
-    @Override
-    protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-        if (failed) {
-            in.skipBytes(in.readableBytes());
-        } else if (awaitingFirstFrame && !matchesFirstHeader(in)) {
-            boolean isTls = in.getUnsignedShort(in.readerIndex()) == TLS_HANDSHAKE_RECORD;
-            fail(in, RejectReason.MALFORMED_FRAME, isTls ? TLS_HELLO : "input that is not RSocket");
-        } else if (in.readableBytes() >= RSocketFrame.LENGTH_BYTES) {
-            readFrame(in, out);
+    /** Emits the frames that a read completes. The caller releases the buffer. */
+    void read(ByteBuf in) {
+        for (int at = in.readerIndex(), end = in.writerIndex(); at < end && !failed; ) {
+            byte[] target = frame == null ? prefix : frame;
+            int count = Math.min(end - at, target.length - filled);
+            in.getBytes(at, target, filled, count);
+            at += count;
+            filled += count;
+            if (frame == null) {
+                checkPrefix();
+            }
+            if (frame != null && filled == frame.length) {
+                emitOrGrow(frame);
+            }
         }
     }
 
-    private void readFrame(ByteBuf in, List<Object> out) {
-        int length = in.getUnsignedMedium(in.readerIndex());
-        if (length < RSocketFrame.HEADER_BYTES) {
-            fail(in, RejectReason.MALFORMED_FRAME, "a frame of " + length + " bytes, shorter than an RSocket header");
-        } else if (awaitingFirstFrame && in.readableBytes() < RSocketFrame.LENGTH_BYTES + RSocketFrame.HEADER_BYTES) {
-            return;
-        } else if (length > limit) {
-            fail(in, RejectReason.OVERSIZED_FRAME, "a frame of " + length + " bytes, above the limit of " + limit);
-        } else if (in.readableBytes() >= RSocketFrame.LENGTH_BYTES + length) {
-            awaitingFirstFrame = false;
-            in.skipBytes(RSocketFrame.LENGTH_BYTES);
-            out.add(in.readRetainedSlice(length));
+    private void checkPrefix() {
+        length = RSocketFrame.get(prefix, 0, LENGTH_BYTES);
+        if (awaitingFirstFrame && !matchesFirstHeader()) {
+            boolean isTls = RSocketFrame.get(prefix, 0, Short.BYTES) == TLS_HANDSHAKE_RECORD;
+            fail(RejectReason.MALFORMED_FRAME, isTls ? TLS_HELLO : "input that is not RSocket");
+        } else if (filled >= LENGTH_BYTES && length < HEADER_BYTES) {
+            fail(RejectReason.MALFORMED_FRAME, "a frame of " + length + " bytes, shorter than an RSocket header");
+        } else if (filled >= (awaitingFirstFrame ? PREFIX_BYTES : LENGTH_BYTES) && length > limit) {
+            fail(RejectReason.OVERSIZED_FRAME, "a frame of " + length + " bytes, above the limit of " + limit);
+        } else if (filled == PREFIX_BYTES) {
+            frame = Arrays.copyOfRange(prefix, LENGTH_BYTES, LENGTH_BYTES + Math.min(length, MAX_INITIAL_BYTES));
+            filled = HEADER_BYTES;
         }
+    }
+
+    private void emitOrGrow(byte[] full) {
+        if (filled < length) {
+            frame = Arrays.copyOf(full, length);
+            return;
+        }
+        frame = null;
+        filled = 0;
+        awaitingFirstFrame = false;
+        onFrame.accept(new RSocketFrame(full));
     }
 
     /** Returns whether the available bytes of the first header match a SETUP frame or a response to one. */
-    private boolean matchesFirstHeader(ByteBuf in) {
-        int start = in.readerIndex() + RSocketFrame.LENGTH_BYTES;
-        int known = Math.min(in.writerIndex() - start, RSocketFrame.HEADER_BYTES);
-        for (int i = 0; i < known; i++) {
-            int octet = in.getByte(start + i) & 0xff;
-            boolean fits =
-                    switch (i) {
-                        case 0, 1, 2 -> octet == 0;
-                        case 3 -> octet == StreamIds.CONNECTION || (fromAcceptor && octet == StreamIds.WELCOME);
-                        case 4 -> fromAcceptor || octet == RSocketFrame.SETUP << 2 || octet == RSocketFrame.ERROR << 2;
-                        default -> true;
-                    };
+    private boolean matchesFirstHeader() {
+        for (int i = 0; i < filled - LENGTH_BYTES; i++) {
+            int octet = prefix[LENGTH_BYTES + i] & 0xff;
+            boolean fits = switch (i) {
+                case 0, 1, 2 -> octet == 0;
+                case 3 -> octet == StreamIds.CONNECTION || (fromAcceptor && octet == StreamIds.WELCOME);
+                case 4 -> fromAcceptor || octet == RSocketFrame.SETUP << 2 || octet == RSocketFrame.ERROR << 2;
+                default -> true;
+            };
             if (!fits) {
                 return false;
             }
@@ -111,23 +129,16 @@ final class FrameSplitter extends ByteToMessageDecoder {
         return true;
     }
 
-    private void fail(ByteBuf in, RejectReason reason, String detail) {
+    private void fail(RejectReason reason, String detail) {
         failed = true;
-        in.skipBytes(in.readableBytes());
         onRejected.accept(reason, detail);
     }
 
-    @Override
-    protected void decodeLast(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-        if (in.isReadable()) {
-            decode(context, in, out);
-        }
-        // Connecting and closing without sending anything, as a health check does, is not an error.
-        if (awaitingFirstFrame && !failed && in.isReadable()) {
-            fail(
-                    in,
-                    RejectReason.MALFORMED_FRAME,
-                    "connection closed after " + in.readableBytes() + " bytes of the first frame");
+    /** Ends the input. Connecting and closing without sending anything, as a health check does, is not an error. */
+    void end() {
+        if (awaitingFirstFrame && !failed && filled > 0) {
+            int bytes = frame == null ? filled : LENGTH_BYTES + filled;
+            fail(RejectReason.MALFORMED_FRAME, "connection closed after " + bytes + " bytes of the first frame");
         }
     }
 }

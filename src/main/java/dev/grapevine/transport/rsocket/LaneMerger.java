@@ -46,7 +46,9 @@ final class LaneMerger extends Flux<List<Frame>> implements Subscription {
 
     @Override
     public void subscribe(CoreSubscriber<? super List<Frame>> subscriber) {
-        link.onLoop(() -> accept(subscriber), () -> Operators.complete(subscriber));
+        if (!link.onLoop(() -> accept(subscriber))) {
+            Operators.complete(subscriber);
+        }
     }
 
     private void accept(CoreSubscriber<? super List<Frame>> subscriber) {
@@ -87,7 +89,7 @@ final class LaneMerger extends Flux<List<Frame>> implements Subscription {
 
     @Override
     public void request(long n) {
-        link.onLoop(() -> requested(n), () -> {});
+        link.onLoop(() -> requested(n));
     }
 
     private void requested(long n) {
@@ -104,12 +106,10 @@ final class LaneMerger extends Flux<List<Frame>> implements Subscription {
     /** Stops consuming, so that the peer gets no more credit. */
     @Override
     public void cancel() {
-        link.onLoop(
-                () -> {
-                    cancelled = true;
-                    clear();
-                },
-                () -> {});
+        link.onLoop(() -> {
+            cancelled = true;
+            clear();
+        });
     }
 
     private void drain() {
@@ -133,8 +133,8 @@ final class LaneMerger extends Flux<List<Frame>> implements Subscription {
         if (demand != Long.MAX_VALUE) {
             demand--;
         }
+        consumed.accept(lane); // first, so that credit leaves in one socket write with a reply
         subscriber.onNext(frames);
-        consumed.accept(lane);
     }
 
     private Lane choose() {

@@ -25,21 +25,14 @@ final class LaneReceiver implements CoreSubscriber<Payload> {
     private final RSocketLink link;
     private final Lane lane;
     private final int threshold;
-    private boolean opening;
     private int credit;
     private int consumed;
     private int consumedBytes;
     private final ArrayDeque<Integer> lengths = new ArrayDeque<>();
 
-    /**
-     * Creates a receiver.
-     *
-     * @param opening whether the peer opens the lane, with a first payload that identifies it
-     */
-    LaneReceiver(RSocketLink link, Lane lane, boolean opening, int framesInFlight) {
+    LaneReceiver(RSocketLink link, Lane lane, int framesInFlight) {
         this.link = link;
         this.lane = lane;
-        this.opening = opening;
         this.credit = framesInFlight;
         this.threshold = Math.max(1, framesInFlight * 3 / 4);
     }
@@ -54,23 +47,21 @@ final class LaneReceiver implements CoreSubscriber<Payload> {
     @Override
     public void onNext(Payload payload) {
         try {
-            receive(payload.data());
+            open(payload.data());
         } finally {
             payload.release();
         }
     }
 
-    /** Receives the data of a payload, which is valid only during the call. */
-    void receive(ByteBuf data) {
+    /** Receives a PAYLOAD frame of the open lane. */
+    void receive(RSocketFrame frame) {
         try {
-            if (opening) {
-                open(data);
-            } else if (credit == 0) {
+            if (credit == 0) {
                 link.broken(RejectReason.MALFORMED_FRAME, "more frames on lane " + lane + " than were granted");
             } else {
                 credit--;
-                lengths.add(data.readableBytes());
-                decode(data);
+                lengths.add(frame.bytes.length - RSocketFrame.HEADER_BYTES);
+                decode(frame);
             }
         } catch (MalformedFrameException e) {
             link.broken(RejectReason.MALFORMED_FRAME, "lane " + lane + ": " + e.getMessage());
@@ -78,14 +69,13 @@ final class LaneReceiver implements CoreSubscriber<Payload> {
     }
 
     private void open(ByteBuf name) {
-        opening = false;
         if (name.readableBytes() != 1 || name.getByte(name.readerIndex()) != StreamIds.of(lane)) {
             link.broken(RejectReason.MALFORMED_FRAME, "lane " + lane + " opened with a wrong lane id");
         }
     }
 
-    private void decode(ByteBuf data) {
-        Decoded decoded = link.codec().decode(data);
+    private void decode(RSocketFrame frame) {
+        Decoded decoded = link.codec().decode(frame);
         if (decoded.skipped() > 0) {
             link.skipped(RejectReason.UNKNOWN_FRAME, decoded.skipped() + " frames or rumors of unknown type");
         }

@@ -49,7 +49,11 @@ final class LaneSender extends Flux<Payload> implements Subscription {
 
     /** See {@link dev.grapevine.transport.Link#send}. */
     Mono<Void> send(Flux<List<Frame>> source) {
-        return Mono.create(sink -> link.onLoop(() -> start(source, sink), sink::success));
+        return Mono.create(sink -> {
+            if (!link.onLoop(() -> start(source, sink))) {
+                sink.success();
+            }
+        });
     }
 
     private void start(Flux<List<Frame>> source, MonoSink<Void> sink) {
@@ -105,15 +109,10 @@ final class LaneSender extends Flux<Payload> implements Subscription {
         }
     }
 
-    /** Returns whether the source is subscribed and has no outstanding request. */
-    boolean isReady() {
-        return !ended && batches != null && batches.isReady();
-    }
-
     /** Requests one batch, which may arrive synchronously or later. */
     void ask() {
         if (batches != null) {
-            batches.ask();
+            batches.request(1);
         }
     }
 
@@ -127,20 +126,9 @@ final class LaneSender extends Flux<Payload> implements Subscription {
     private final class Batches extends BaseSubscriber<List<Frame>> {
 
         private final MonoSink<Void> done;
-        private boolean subscribed;
-        private boolean asked;
 
         Batches(MonoSink<Void> done) {
             this.done = done;
-        }
-
-        boolean isReady() {
-            return !asked && subscribed && !isDisposed();
-        }
-
-        void ask() {
-            asked = true;
-            request(1);
         }
 
         void finish() {
@@ -150,19 +138,15 @@ final class LaneSender extends Flux<Payload> implements Subscription {
 
         @Override
         protected void hookOnSubscribe(Subscription subscription) {
-            subscribed = true;
-            link.onLoop(link::pump, () -> {});
+            link.onLoop(() -> link.ready(lane));
         }
 
         @Override
         protected void hookOnNext(List<Frame> batch) {
-            link.onLoop(
-                    () -> {
-                        asked = false;
-                        emit(batch);
-                        link.pump();
-                    },
-                    () -> {});
+            link.onLoop(() -> {
+                emit(batch);
+                link.ready(lane);
+            });
         }
 
         @Override

@@ -2,11 +2,9 @@ package dev.grapevine.transport.rsocket;
 
 import dev.grapevine.transport.LinkLimits;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.DuplexChannel;
-import io.rsocket.frame.KeepAliveFrameCodec;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 
@@ -29,25 +27,11 @@ final class OutboundFrames {
         this.limits = limits;
     }
 
-    /** Writes a frame and takes ownership of its buffer. */
-    void write(ByteBuf frame) {
-        var unused = channel.write(withLengthPrefix(frame), channel.voidPromise());
-        flushSoon();
-    }
-
-    /**
-     * Copies length and frame into one buffer: if one of two separate writes failed, the peer would lose the framing.
-     * RSocket's own frames are short, so the copy is cheap.
-     */
-    private ByteBuf withLengthPrefix(ByteBuf frame) {
-        try {
-            adapt(frame);
-            int length = frame.readableBytes();
-            ByteBuf whole = alloc().buffer(RSocketFrame.LENGTH_BYTES + length);
-            return whole.writeMedium(length).writeBytes(frame);
-        } finally {
-            frame.release();
-        }
+    /** Writes length and frame as one buffer: if one of two separate writes failed, the peer would lose the framing. */
+    void write(RSocketFrame frame) {
+        adapt(frame);
+        ByteBuf whole = channel.alloc().buffer(RSocketFrame.LENGTH_BYTES + frame.bytes.length);
+        payload(whole.writeMedium(frame.bytes.length).writeBytes(frame.bytes), false);
     }
 
     /**
@@ -73,16 +57,16 @@ final class OutboundFrames {
         }
     }
 
-    private void adapt(ByteBuf frame) {
-        switch (RSocketFrame.type(frame)) {
-            case RSocketFrame.REQUEST_CHANNEL -> RSocketFrame.setFirstField(frame, limits.framesInFlight());
+    private void adapt(RSocketFrame frame) {
+        switch (frame.type) {
+            case RSocketFrame.REQUEST_CHANNEL -> frame.setFirstField(limits.framesInFlight());
             case RSocketFrame.REQUEST_N -> {
-                if (RSocketFrame.firstField(frame) == Integer.MAX_VALUE) {
-                    RSocketFrame.setFirstField(frame, limits.framesInFlight());
+                if (frame.firstField() == Integer.MAX_VALUE) {
+                    frame.setFirstField(limits.framesInFlight());
                 }
             }
             case RSocketFrame.SETUP ->
-                RSocketFrame.setKeepAlive(frame, millis(limits.keepAliveInterval()), millis(limits.silenceTimeout()));
+                frame.setKeepAlive(millis(limits.keepAliveInterval()), millis(limits.silenceTimeout()));
             default -> {}
         }
     }
@@ -110,39 +94,10 @@ final class OutboundFrames {
         }
     }
 
-    /** Returns a KEEPALIVE frame that the peer must answer. */
-    ByteBuf question() {
-        return KeepAliveFrameCodec.encode(alloc(), true, 0, Unpooled.EMPTY_BUFFER);
-    }
-
-    /**
-     * Returns the response to a KEEPALIVE frame. The data is copied, because a slice would pin the whole read buffer
-     * while the response is queued.
-     */
-    ByteBuf answer(ByteBuf question) {
-        ByteBuf data = KeepAliveFrameCodec.data(question);
-        ByteBuf copy = alloc().buffer(data.readableBytes()).writeBytes(data);
-        return KeepAliveFrameCodec.encode(alloc(), false, 0, copy);
-    }
-
-    /** Returns an unsolicited KEEPALIVE frame that acknowledges part of a frame. It needs no credit, which may be queued. */
-    ByteBuf progress() {
-        return KeepAliveFrameCodec.encode(alloc(), false, 0, alloc().buffer(1).writeByte(1));
-    }
-
-    /** Questions have no data, so neither have their answers. */
-    static boolean isProgress(ByteBuf keepAlive) {
-        return KeepAliveFrameCodec.data(keepAlive).isReadable();
-    }
-
     /** Half-closes the connection after the pending writes. */
     void end() {
         channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(done -> {
             var unused = ((DuplexChannel) channel).shutdownOutput();
         });
-    }
-
-    private ByteBufAllocator alloc() {
-        return channel.alloc();
     }
 }

@@ -10,12 +10,11 @@ import dev.grapevine.wire.HelloCodec;
 import dev.grapevine.wire.Refusal;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ChannelPipeline;
-import io.netty.channel.RecvByteBufAllocator;
 import io.rsocket.DuplexConnection;
 import io.rsocket.RSocketErrorException;
 import io.rsocket.exceptions.RejectedSetupException;
@@ -59,8 +58,10 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     /** The maximum frame size during the handshake: a hello plus RSocket's framing. */
     private static final int HANDSHAKE_LIMIT = HelloCodec.MAX_HELLO_BYTES + 1024;
 
-    /** Sizes reads to hold up to several full batches. Reading one batch at a time lowers throughput by a tenth. */
-    private static final RecvByteBufAllocator READS = new AdaptiveRecvByteBufAllocator(64, 2 << 10, 256 << 10);
+    private static final RSocketFrame PROBE = RSocketFrame.keepAlive(RSocketFrame.RESPOND);
+
+    /** Acknowledges part of a frame, without the need for credit. Probes and their answers have no data. */
+    private static final RSocketFrame PROGRESS = RSocketFrame.keepAlive(0, (byte) 1);
 
     private final Channel channel;
     private final LinkLimits limits;
@@ -102,17 +103,15 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         this.end = new CloseNotifier(channel);
         end.then(frames::complete);
         this.output = new OutboundFrames(channel, limits);
-        this.splitter = new FrameSplitter(dialled, HANDSHAKE_LIMIT, this::abort);
+        this.splitter = new FrameSplitter(dialled, HANDSHAKE_LIMIT, this::frameRead, this::abort);
         this.guard = new ProtocolGuard(dialled);
-        this.keepAlive = new KeepAlive(limits, dialled, channel, () -> write(output.question()), this::close);
+        this.keepAlive = new KeepAlive(limits, dialled, channel, () -> write(PROBE), this::close);
         this.tls = new TlsSession(channel, this);
     }
 
     void install() {
-        channel.config().setRecvByteBufAllocator(READS);
-        ChannelPipeline pipeline = channel.pipeline();
-        pipeline.addBefore(NettyPipeline.ReactiveBridge, "grapevine.splitter", splitter);
-        pipeline.addBefore(NettyPipeline.ReactiveBridge, "grapevine.peer", this);
+        channel.config().setRecvByteBufAllocator(new ReadBufferAllocator(channel));
+        channel.pipeline().addBefore(NettyPipeline.ReactiveBridge, "grapevine.peer", this);
     }
 
     /** Returns the TLS state of this connection, which may be plaintext. */
@@ -171,7 +170,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         reporter = new ProgressReporter(nanos, () -> {
             keepAlive.heard();
             if (isWritable()) {
-                write(output.progress());
+                write(PROGRESS);
             }
             action.run();
         });
@@ -210,12 +209,10 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
 
     /** Closes the connection immediately. Only the first cause is recorded. Safe to call from any thread. */
     void close(LinkLoss cause) {
-        if (!channel.eventLoop().inEventLoop()) {
-            onLoop(() -> close(cause));
-            return;
-        }
-        end.markClosed(cause);
-        var unused = channel.close();
+        onLoop(() -> {
+            end.markClosed(cause);
+            var unused = channel.close();
+        });
     }
 
     /** Counts a protocol violation by the peer and closes the connection. */
@@ -246,7 +243,15 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        ByteBuf frame = (ByteBuf) message;
+        ByteBuf read = (ByteBuf) message;
+        try {
+            splitter.read(read);
+        } finally {
+            read.release();
+        }
+    }
+
+    private void frameRead(RSocketFrame frame) {
         try {
             keepAlive.heard();
             if (reporter != null) {
@@ -257,8 +262,6 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
             }
         } catch (RuntimeException e) {
             abort(RejectReason.MALFORMED_FRAME, "a malformed RSocket frame (" + e + ")");
-        } finally {
-            frame.release();
         }
     }
 
@@ -269,29 +272,29 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         }
     }
 
-    private void receive(ByteBuf frame) {
+    private void receive(RSocketFrame frame) {
         String violation = tls.isSecured() && ProtocolGuard.isConnectionError(frame) ? null : guard.check(frame);
         if (violation != null) {
             abort(RejectReason.MALFORMED_FRAME, violation);
             return;
         }
-        int type = RSocketFrame.type(frame);
-        int lane = type == RSocketFrame.PAYLOAD ? StreamIds.laneOf(RSocketFrame.stream(frame)) : -1;
+        int type = frame.type;
+        int lane = type == RSocketFrame.PAYLOAD ? StreamIds.laneOf(frame.stream) : -1;
         if (lane >= 0) { // the guard has checked that it is open
-            lanes.get(lane).receive(frame.skipBytes(RSocketFrame.HEADER_BYTES));
+            lanes.get(lane).receive(frame);
             return;
         }
         if (type == RSocketFrame.KEEPALIVE) {
             // Do not answer a peer that is not reading, so that the write queue stays bounded.
-            if (RSocketFrame.flags(frame) == RSocketFrame.RESPOND && channel.isWritable()) {
-                write(output.answer(frame));
-            } else if (OutboundFrames.isProgress(frame)) {
+            if (frame.flags == RSocketFrame.RESPOND && channel.isWritable()) {
+                write(RSocketFrame.keepAlive(0, frame.keepAliveData()));
+            } else if (frame.keepAliveData().length > 0) {
                 progress.run();
             }
             return;
         }
-        if (type == RSocketFrame.ERROR && RSocketFrame.stream(frame) == StreamIds.CONNECTION) {
-            Refusal received = HelloCodec.decodeRefusal(ErrorFrameCodec.dataUtf8(frame));
+        if (type == RSocketFrame.ERROR && frame.stream == StreamIds.CONNECTION) {
+            Refusal received = HelloCodec.decodeRefusal(ErrorFrameCodec.dataUtf8(Unpooled.wrappedBuffer(frame.bytes)));
             if (received.failure() == DialFailure.NOT_TRUSTED) {
                 tls.report(
                         new TlsFailure(Distrust.OTHER, "the peer rejected this member: \"" + received.detail() + "\""));
@@ -302,10 +305,10 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
             return;
         }
         if (type == RSocketFrame.SETUP) {
-            RSocketFrame.setKeepAlive(frame, 0, 0);
+            frame.setKeepAlive(0, 0);
             begin.run();
         }
-        frames.emit(frame);
+        frames.emit(Unpooled.wrappedBuffer(frame.bytes));
     }
 
     @Override
@@ -318,6 +321,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
+        splitter.end();
         end.notifyClosed();
         context.fireChannelInactive();
     }
@@ -336,12 +340,10 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
 
     /** Safe to call from any thread. */
     @Override
-    public void sendFrame(int streamId, ByteBuf frame) {
-        if (channel.eventLoop().inEventLoop()) {
-            write(frame);
-        } else if (!onLoop(() -> write(frame))) {
-            frame.release();
-        }
+    public void sendFrame(int streamId, ByteBuf buffer) {
+        RSocketFrame frame = new RSocketFrame(ByteBufUtil.getBytes(buffer));
+        buffer.release();
+        onLoop(() -> write(frame));
     }
 
     /** Writes a payload frame, see {@link OutboundFrames#payload}. Must be called on the event loop. */
@@ -353,12 +355,10 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         }
     }
 
-    private void write(ByteBuf frame) {
-        if (end.isDone()) {
-            frame.release();
-            return;
+    void write(RSocketFrame frame) {
+        if (!end.isDone()) {
+            output.write(frame);
         }
-        output.write(frame);
     }
 
     /**
@@ -388,12 +388,16 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         }
     }
 
-    private boolean onLoop(Runnable task) {
+    /** Runs a task on the event loop, inline if possible. Returns false if the transport, and so this connection, is closed. */
+    boolean onLoop(Runnable task) {
+        if (channel.eventLoop().inEventLoop()) {
+            task.run();
+            return true;
+        }
         try {
             channel.eventLoop().execute(task);
             return true;
         } catch (RejectedExecutionException e) {
-            // The transport was disposed, so its connections are closed and the task is not needed.
             return false;
         }
     }

@@ -3,6 +3,7 @@ package dev.grapevine.transport.rsocket;
 import static dev.grapevine.transport.rsocket.RSocketFrame.COMPLETE;
 import static dev.grapevine.transport.rsocket.RSocketFrame.ERROR;
 import static dev.grapevine.transport.rsocket.RSocketFrame.KEEPALIVE;
+import static dev.grapevine.transport.rsocket.RSocketFrame.KEEPALIVE_BYTES;
 import static dev.grapevine.transport.rsocket.RSocketFrame.NEXT;
 import static dev.grapevine.transport.rsocket.RSocketFrame.PAYLOAD;
 import static dev.grapevine.transport.rsocket.RSocketFrame.REQUEST_CHANNEL;
@@ -12,7 +13,6 @@ import static dev.grapevine.transport.rsocket.RSocketFrame.RESPOND;
 import static dev.grapevine.transport.rsocket.RSocketFrame.SETUP;
 
 import dev.grapevine.protocol.frame.Lane;
-import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProtocolGuard {
 
-    private static final int KEEPALIVE_BYTES = RSocketFrame.FIRST_FIELD + Long.BYTES;
     private static final int MAX_KEEPALIVE_DATA = 64;
     private static final int SETUP_BYTES = RSocketFrame.FIRST_FIELD + 3 * Integer.BYTES + 2;
     private static final int REQUEST_BYTES = RSocketFrame.FIRST_FIELD + Integer.BYTES;
@@ -46,14 +45,13 @@ final class ProtocolGuard {
     /**
      * Validates a frame.
      *
-     * @param frame a frame with at least a complete header
      * @return null if the frame is allowed, or a description of the violation
      */
-    @Nullable String check(ByteBuf frame) {
-        int stream = RSocketFrame.stream(frame);
-        int type = RSocketFrame.type(frame);
-        int flags = RSocketFrame.flags(frame);
-        int length = frame.readableBytes();
+    @Nullable String check(RSocketFrame frame) {
+        int stream = frame.stream;
+        int type = frame.type;
+        int flags = frame.flags;
+        int length = frame.bytes.length;
         boolean fits;
         if (!setUp) {
             fits = stream == StreamIds.CONNECTION && fitsSetup(frame, type, flags, length);
@@ -74,17 +72,14 @@ final class ProtocolGuard {
      * Returns whether a frame is a connection error, which a dialler sends instead of SETUP if it rejects the
      * acceptor's certificate.
      */
-    static boolean isConnectionError(ByteBuf frame) {
-        return RSocketFrame.stream(frame) == StreamIds.CONNECTION
-                && RSocketFrame.type(frame) == ERROR
-                && fitsConnection(ERROR, RSocketFrame.flags(frame), frame.readableBytes());
+    static boolean isConnectionError(RSocketFrame frame) {
+        return frame.stream == StreamIds.CONNECTION
+                && frame.type == ERROR
+                && fitsConnection(ERROR, frame.flags, frame.bytes.length);
     }
 
-    private boolean fitsSetup(ByteBuf frame, int type, int flags, int length) {
-        setUp = type == SETUP
-                && flags == 0
-                && length >= SETUP_BYTES
-                && RSocketFrame.firstField(frame) == RSocketFrame.VERSION;
+    private boolean fitsSetup(RSocketFrame frame, int type, int flags, int length) {
+        setUp = type == SETUP && flags == 0 && length >= SETUP_BYTES && frame.firstField() == RSocketFrame.VERSION;
         return setUp;
     }
 
@@ -107,7 +102,7 @@ final class ProtocolGuard {
         return fits;
     }
 
-    private boolean fitsLane(int lane, ByteBuf frame, int type, int flags, int length) {
+    private boolean fitsLane(int lane, RSocketFrame frame, int type, int flags, int length) {
         if (lane < 0) {
             return false;
         }
@@ -125,7 +120,7 @@ final class ProtocolGuard {
         return opens;
     }
 
-    private static boolean fitsCount(ByteBuf frame, int length) {
-        return length >= REQUEST_BYTES && RSocketFrame.firstField(frame) > 0;
+    private static boolean fitsCount(RSocketFrame frame, int length) {
+        return length >= REQUEST_BYTES && frame.firstField() > 0;
     }
 }

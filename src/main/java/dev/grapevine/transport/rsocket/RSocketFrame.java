@@ -1,8 +1,8 @@
 package dev.grapevine.transport.rsocket;
 
-import io.netty.buffer.ByteBuf;
+import java.util.Arrays;
 
-/** The frame layout of RSocket 1.0, for the few fields that are read or written below RSocket-Java. */
+/** A frame of RSocket 1.0 on the heap, with the few fields that are read or written below RSocket-Java. */
 final class RSocketFrame {
 
     static final int SETUP = 0x01;
@@ -32,45 +32,86 @@ final class RSocketFrame {
      */
     static final int FIRST_FIELD = 6;
 
+    /** The size of the framing that precedes the data of a PAYLOAD frame. */
+    static final int PREFIX_BYTES = LENGTH_BYTES + HEADER_BYTES;
+
+    /** The size of a KEEPALIVE frame without data. */
+    static final int KEEPALIVE_BYTES = FIRST_FIELD + Long.BYTES;
+
     private static final int KEEPALIVE_INTERVAL = 10;
     private static final int MAX_LIFETIME = 14;
 
-    private RSocketFrame() {}
+    final int stream;
+    final int type;
+    final int flags;
 
-    static int stream(ByteBuf frame) {
-        return frame.getInt(frame.readerIndex());
+    /** The whole frame, without its length prefix. */
+    final byte[] bytes;
+
+    /** Takes ownership of an array that holds at least a header. */
+    RSocketFrame(byte[] bytes) {
+        int typeAndFlags = get(bytes, Integer.BYTES, Short.BYTES);
+        this.stream = get(bytes, 0, Integer.BYTES);
+        this.type = typeAndFlags >>> 10;
+        this.flags = typeAndFlags & 0x3ff;
+        this.bytes = bytes;
     }
 
-    static int type(ByteBuf frame) {
-        return frame.getUnsignedShort(frame.readerIndex() + Integer.BYTES) >>> 10;
+    static RSocketFrame requestN(int stream, int count) {
+        byte[] bytes = new byte[FIRST_FIELD + Integer.BYTES];
+        setHeader(bytes, 0, stream, REQUEST_N, 0);
+        set(bytes, FIRST_FIELD, Integer.BYTES, count);
+        return new RSocketFrame(bytes);
     }
 
-    static int flags(ByteBuf frame) {
-        return frame.getUnsignedShort(frame.readerIndex() + Integer.BYTES) & 0x3ff;
+    static RSocketFrame keepAlive(int flags, byte... data) {
+        byte[] bytes = new byte[KEEPALIVE_BYTES + data.length];
+        setHeader(bytes, 0, StreamIds.CONNECTION, KEEPALIVE, flags);
+        System.arraycopy(data, 0, bytes, KEEPALIVE_BYTES, data.length);
+        return new RSocketFrame(bytes);
     }
 
-    /**
-     * Writes the length prefix and PAYLOAD header in front of the data in a buffer.
-     *
-     * @param buffer a buffer that starts with {@link #LENGTH_BYTES} plus {@link #HEADER_BYTES} reserved bytes
-     */
-    static void setPayload(ByteBuf buffer, int stream) {
-        int at = buffer.readerIndex();
-        buffer.setMedium(at, buffer.readableBytes() - LENGTH_BYTES);
-        buffer.setInt(at + LENGTH_BYTES, stream);
-        buffer.setShort(at + LENGTH_BYTES + Integer.BYTES, PAYLOAD << 10 | NEXT);
+    /** Fills the first {@link #PREFIX_BYTES} of {@code size} bytes with the length prefix and the PAYLOAD header. */
+    static void setPayloadPrefix(byte[] array, int size, int stream) {
+        set(array, 0, LENGTH_BYTES, size - LENGTH_BYTES);
+        setHeader(array, LENGTH_BYTES, stream, PAYLOAD, NEXT);
     }
 
-    static int firstField(ByteBuf frame) {
-        return frame.getInt(frame.readerIndex() + FIRST_FIELD);
+    byte[] keepAliveData() {
+        return Arrays.copyOfRange(bytes, KEEPALIVE_BYTES, bytes.length);
     }
 
-    static void setFirstField(ByteBuf frame, int value) {
-        frame.setInt(frame.readerIndex() + FIRST_FIELD, value);
+    int firstField() {
+        return get(bytes, FIRST_FIELD, Integer.BYTES);
     }
 
-    static void setKeepAlive(ByteBuf setup, int intervalMillis, int lifetimeMillis) {
-        setup.setInt(setup.readerIndex() + KEEPALIVE_INTERVAL, intervalMillis);
-        setup.setInt(setup.readerIndex() + MAX_LIFETIME, lifetimeMillis);
+    void setFirstField(int value) {
+        set(bytes, FIRST_FIELD, Integer.BYTES, value);
+    }
+
+    /** Modifies a SETUP frame. */
+    void setKeepAlive(int intervalMillis, int lifetimeMillis) {
+        set(bytes, KEEPALIVE_INTERVAL, Integer.BYTES, intervalMillis);
+        set(bytes, MAX_LIFETIME, Integer.BYTES, lifetimeMillis);
+    }
+
+    private static void setHeader(byte[] array, int at, int stream, int type, int flags) {
+        set(array, at, Integer.BYTES, stream);
+        set(array, at + Integer.BYTES, Short.BYTES, type << 10 | flags);
+    }
+
+    /** Reads a big-endian number of up to four bytes. */
+    static int get(byte[] array, int at, int width) {
+        int value = 0;
+        for (int i = 0; i < width; i++) {
+            value = value << 8 | (array[at + i] & 0xff);
+        }
+        return value;
+    }
+
+    private static void set(byte[] array, int at, int width, int value) {
+        for (int i = 0; i < width; i++) {
+            array[at + i] = (byte) (value >>> (8 * (width - 1 - i)));
+        }
     }
 }

@@ -9,15 +9,12 @@ import dev.grapevine.transport.Link;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.wire.Hello;
 import io.netty.buffer.ByteBuf;
-import io.netty.channel.EventLoop;
-import io.rsocket.frame.RequestNFrameCodec;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,13 +33,16 @@ final class RSocketLink implements Link {
     private final Hello remote;
     private final LinkLimits limits;
     private final SharedCodec codec;
-    private final EventLoop loop;
     private final Map<Lane, LaneSender> senders = new EnumMap<>(Lane.class);
     private final Map<Lane, LaneReceiver> receivers = new EnumMap<>(Lane.class);
     private final LaneMerger inbox;
     private final LaneScheduler scheduler;
     private final LongSupplier nanos;
     private final Set<Lane> open = EnumSet.noneOf(Lane.class);
+
+    /** The lanes whose source has no outstanding request. */
+    private final Set<Lane> ready = EnumSet.noneOf(Lane.class);
+
     private boolean pumping;
 
     /**
@@ -57,11 +57,10 @@ final class RSocketLink implements Link {
         this.codec = codec;
         this.scheduler = new LaneScheduler(limits);
         this.nanos = nanos;
-        this.loop = connection.channel().eventLoop();
         boolean dialled = connection.dialled();
         for (Lane lane : StreamIds.LANES) {
             senders.put(lane, new LaneSender(this, lane, dialled));
-            receivers.put(lane, new LaneReceiver(this, lane, !dialled, limits.framesInFlight()));
+            receivers.put(lane, new LaneReceiver(this, lane, limits.framesInFlight()));
         }
         this.inbox = new LaneMerger(this, lane -> receiver(lane).consumed());
         connection.onBatches(List.copyOf(receivers.values()));
@@ -125,19 +124,9 @@ final class RSocketLink implements Link {
         connection.close(LinkLoss.LOCAL);
     }
 
-    /**
-     * Runs a task on the event loop, inline if possible. Runs {@code otherwise} inline if the transport was disposed.
-     */
-    void onLoop(Runnable task, Runnable otherwise) {
-        if (loop.inEventLoop()) {
-            task.run();
-            return;
-        }
-        try {
-            loop.execute(task);
-        } catch (RejectedExecutionException e) {
-            otherwise.run();
-        }
+    /** See {@link PeerConnection#onLoop}. */
+    boolean onLoop(Runnable task) {
+        return connection.onLoop(task);
     }
 
     boolean isWritable() {
@@ -149,9 +138,8 @@ final class RSocketLink implements Link {
     }
 
     void grant(Lane lane, int frames) {
-        int stream = StreamIds.of(lane);
         try {
-            connection.sendFrame(stream, RequestNFrameCodec.encode(connection.alloc(), stream, frames));
+            connection.write(RSocketFrame.requestN(StreamIds.of(lane), frames));
         } catch (OutOfMemoryError e) {
             allocationFailed(e);
         }
@@ -177,7 +165,7 @@ final class RSocketLink implements Link {
             allocationFailed(e);
             return;
         }
-        int bytes = encoded.readableBytes() - SharedCodec.PREFIX_BYTES;
+        int bytes = encoded.readableBytes() - RSocketFrame.PREFIX_BYTES;
         if (bytes > limits.maxFrameBytes()) {
             encoded.release();
             skipped(
@@ -219,18 +207,25 @@ final class RSocketLink implements Link {
         pump();
     }
 
+    /** Records that the source of a lane can be asked for its next batch. */
+    void ready(Lane lane) {
+        ready.add(lane);
+        pump();
+    }
+
     /** Requests batches from the lanes, in the scheduler's order, for as long as they can be sent. */
-    void pump() {
+    private void pump() {
         if (pumping) {
             return; // reentrant call from a synchronous source; the outer loop continues
         }
         pumping = true;
         try {
-            while (isWritable()) {
-                Lane next = scheduler.next(lane -> sender(lane).isReady(), nanos.getAsLong());
+            while (!ready.isEmpty() && isWritable()) {
+                Lane next = scheduler.next(ready::contains, nanos.getAsLong());
                 if (next == null) {
                     break;
                 }
+                ready.remove(next);
                 sender(next).ask();
             }
         } finally {

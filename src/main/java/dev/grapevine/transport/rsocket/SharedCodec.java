@@ -7,6 +7,7 @@ import dev.grapevine.wire.FrameCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
@@ -22,14 +23,12 @@ final class SharedCodec {
     /** The minimum buffer size, so that later batches can reuse the buffer. */
     private static final int MIN_BUFFER_BYTES = 1 << 10;
 
-    /** The size of the RSocket framing that precedes the wire frame. */
-    static final int PREFIX_BYTES = RSocketFrame.LENGTH_BYTES + RSocketFrame.HEADER_BYTES;
-
     private static final Frame[] NONE = {};
 
     private final FrameCodec codec = new FrameCodec();
     private Frame[] frames = NONE;
     private int stream;
+    private int size;
     private ByteBuf bytes = Unpooled.EMPTY_BUFFER;
 
     /**
@@ -43,25 +42,34 @@ final class SharedCodec {
      */
     ByteBuf encode(Lane lane, List<Frame> batch, ByteBufAllocator allocator) {
         if (stream == StreamIds.of(lane) && isCached(batch)) {
-            return bytes.retainedDuplicate();
+            return share();
         }
         frames = NONE;
-        ByteBuf encoded = codec.encode(batch, PREFIX_BYTES, size -> buffer(size, allocator));
+        ByteBuffer scratch = codec.encode(batch, RSocketFrame.PREFIX_BYTES);
         stream = StreamIds.of(lane);
-        RSocketFrame.setPayload(encoded, stream);
-        if (encoded.readableBytes() > MAX_CACHED_BYTES) {
+        size = scratch.limit();
+        RSocketFrame.setPayloadPrefix(scratch.array(), size, stream);
+        ByteBuf encoded = buffer(allocator).writeBytes(scratch.array(), 0, size);
+        if (size > MAX_CACHED_BYTES) {
             return encoded;
         }
-        frames = batch.toArray(NONE);
+        frames = batch.toArray(new Frame[batch.size()]);
         bytes = encoded;
-        return encoded.retainedDuplicate();
+        return share();
+    }
+
+    /** A link needs indices of its own only while another has not finished writing the buffer. */
+    private ByteBuf share() {
+        return (bytes.refCnt() == 1 ? bytes : bytes.duplicate())
+                .setIndex(0, size)
+                .retain();
     }
 
     /**
      * Reuses the previous buffer if all links have released it and it is not much too large. A socket's queue accounts
      * only for the bytes of a batch, not for the larger buffer that it would pin.
      */
-    private ByteBuf buffer(int size, ByteBufAllocator allocator) {
+    private ByteBuf buffer(ByteBufAllocator allocator) {
         int largest = Math.max(2 * size, MIN_BUFFER_BYTES);
         if (bytes.refCnt() == 1 && size <= bytes.capacity() && bytes.capacity() <= largest) {
             return bytes.clear();
@@ -86,8 +94,8 @@ final class SharedCodec {
     }
 
     /** See {@link FrameCodec#decode}. */
-    Decoded decode(ByteBuf buffer) {
-        return codec.decode(buffer);
+    Decoded decode(RSocketFrame payload) {
+        return codec.decode(payload.bytes, RSocketFrame.HEADER_BYTES);
     }
 
     /** Releases the cached batch. */

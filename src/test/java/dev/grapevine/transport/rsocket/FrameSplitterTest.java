@@ -7,10 +7,9 @@ import dev.grapevine.bytes.Bytes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -20,12 +19,20 @@ class FrameSplitterTest {
     private static final String SETUP = "000000000400aabbccdd";
 
     private final List<String> broken = new ArrayList<>();
-    private final EmbeddedChannel channel =
-            new EmbeddedChannel(new FrameSplitter(false, 2000, (reason, detail) -> broken.add(detail)));
+    private final List<RSocketFrame> emitted = new ArrayList<>();
+    private final FrameSplitter splitter = splitter(false);
 
-    @AfterEach
-    void stop() {
-        channel.finishAndReleaseAll();
+    private FrameSplitter splitter(boolean dialled) {
+        return new FrameSplitter(dialled, 2000, emitted::add, (reason, detail) -> broken.add(detail));
+    }
+
+    private static void read(FrameSplitter into, ByteBuf... reads) {
+        for (ByteBuf read : reads) {
+            into.read(read);
+            assertThat(read.release() || read.capacity() == 0)
+                    .as("the read is not held")
+                    .isTrue();
+        }
     }
 
     private static byte[] hex(String digits) {
@@ -33,22 +40,20 @@ class FrameSplitterTest {
     }
 
     private List<String> frames() {
-        List<String> frames = new ArrayList<>();
-        for (ByteBuf frame = channel.readInbound(); frame != null; frame = channel.readInbound()) {
-            frames.add(ByteBufUtil.hexDump(frame));
-            frame.release();
-        }
+        List<String> frames =
+                emitted.stream().map(frame -> ByteBufUtil.hexDump(frame.bytes)).toList();
+        emitted.clear();
         return frames;
     }
 
     @Test
-    void framesComeOutWholeWhereverTheReadsEndAndWithoutACopy() {
+    void framesComeOutWholeWhereverTheReadsEnd() {
         byte[] sent = hex("00000a" + SETUP + "000006000000010203" + "00000800000003040506ff");
-        channel.config().setAllocator(new NoBuffers());
 
         for (int first = 1; first < sent.length - 1; first++) {
             for (int second = first + 1; second < sent.length; second++) {
-                channel.writeInbound(
+                read(
+                        splitter,
                         Unpooled.wrappedBuffer(sent, 0, first),
                         Unpooled.wrappedBuffer(sent, first, second - first),
                         Unpooled.wrappedBuffer(sent, second, sent.length - second));
@@ -63,15 +68,15 @@ class FrameSplitterTest {
 
     @Test
     void aPeerThatSendsByteByByteDoesNotHoldABufferForEach() {
-        channel.writeInbound(Unpooled.wrappedBuffer(hex("00000a" + SETUP + "0007d0")));
+        read(splitter, Unpooled.wrappedBuffer(hex("00000a" + SETUP + "0007d0")));
         assertThat(frames()).containsExactly(SETUP);
         List<ByteBuf> reads = new ArrayList<>();
 
         for (int i = 0; i < 2000; i++) {
             ByteBuf read = Unpooled.buffer(64).writeByte(i);
             reads.add(read);
-            channel.writeInbound(read);
-            assertThat(reads.stream().filter(one -> one.refCnt() > 0)).hasSizeLessThan(300);
+            read(splitter, read);
+            assertThat(reads.stream().filter(one -> one.refCnt() > 0)).isEmpty();
         }
 
         String frame = frames().get(0);
@@ -94,23 +99,43 @@ class FrameSplitterTest {
 
     private boolean passes(boolean dialled, Bytes bytes) {
         broken.clear();
-        EmbeddedChannel link =
-                new EmbeddedChannel(new FrameSplitter(dialled, 2000, (reason, detail) -> broken.add(detail)));
+        emitted.clear();
+        FrameSplitter link = splitter(dialled);
         int split = Math.floorMod(bytes.hashCode(), bytes.length() + 1);
-        link.writeInbound(
-                link.alloc().buffer().writeBytes(bytes.toArray(), 0, split),
-                link.alloc().buffer().writeBytes(bytes.toArray(), split, bytes.length() - split));
-        link.finish();
+        read(
+                link,
+                Unpooled.buffer().writeBytes(bytes.toArray(), 0, split),
+                Unpooled.buffer().writeBytes(bytes.toArray(), split, bytes.length() - split));
+        link.end();
         assertThat(broken).hasSizeLessThan(2);
         ProtocolGuard guard = new ProtocolGuard(dialled);
         if (dialled) {
             guard.lanesOpened();
         }
         boolean passes = broken.isEmpty();
-        for (ByteBuf frame = link.readInbound(); frame != null; frame = link.readInbound()) {
+        for (RSocketFrame frame : emitted) {
             passes &= ProtocolGuard.isConnectionError(frame) || guard.check(frame) == null;
-            frame.release();
         }
         return passes;
+    }
+
+    @Test
+    void aFrameLongerThanItsFirstArrayComesOutWhole() {
+        byte[] sent = new byte[300_000];
+        new Random(1).nextBytes(sent);
+        splitter.limit(sent.length);
+
+        read(
+                splitter,
+                Unpooled.buffer()
+                        .writeBytes(hex("00000a" + SETUP))
+                        .writeMedium(sent.length)
+                        .writeBytes(sent, 0, 100_000));
+        assertThat(frames()).containsExactly(SETUP);
+        assertThat(splitter.hasPartialFrame()).isTrue();
+        read(splitter, Unpooled.wrappedBuffer(sent, 100_000, 200_000));
+
+        assertThat(emitted).extracting(frame -> frame.bytes).containsExactly(sent);
+        assertThat(splitter.hasPartialFrame()).isFalse();
     }
 }

@@ -201,8 +201,8 @@ class KeepAliveTest {
             channel.pipeline().addLast(connection);
             ends.add(this);
             if (!dialled) {
-                channel.writeInbound(
-                        SetupFrameCodec.encode(channel.alloc(), false, 1, 1, "", "", EmptyPayload.INSTANCE));
+                ByteBuf setup = SetupFrameCodec.encode(channel.alloc(), false, 1, 1, "", "", EmptyPayload.INSTANCE);
+                channel.writeInbound(channel.alloc().buffer().writeMedium(setup.readableBytes()), setup);
             }
         }
 
@@ -217,7 +217,7 @@ class KeepAliveTest {
                 if (peer == null) {
                     frame.release();
                 } else {
-                    peer.channel.writeInbound(frame.skipBytes(RSocketFrame.LENGTH_BYTES));
+                    peer.channel.writeInbound(frame);
                 }
             }
         }

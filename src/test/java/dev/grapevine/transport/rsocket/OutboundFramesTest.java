@@ -1,14 +1,11 @@
 package dev.grapevine.transport.rsocket;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.transport.LinkLimits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import io.netty.buffer.UnpooledByteBufAllocator;
-import io.rsocket.frame.RequestNFrameCodec;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -67,34 +64,20 @@ class OutboundFramesTest {
     @Test
     void rSocketsOwnFramesGoAtTheEndOfTheTurnBehindTheirLengths() throws Exception {
         assertThat(watched.turn(() -> {
-                    output.write(RequestNFrameCodec.encode(watched.channel().alloc(), 7, 5));
-                    output.write(RequestNFrameCodec.encode(watched.channel().alloc(), 9, 5));
+                    output.write(RSocketFrame.requestN(7, 5));
+                    output.write(RSocketFrame.requestN(9, 5));
                 }))
                 .containsExactly("00000a00000007200000000005", "00000a00000009200000000005", "|");
     }
 
     @Test
-    void aFrameWhoseLengthFindsNoBufferIsLetGo() {
-        ByteBuf frame = RequestNFrameCodec.encode(UnpooledByteBufAllocator.DEFAULT, 7, 5);
-        watched.channel().config().setAllocator(new NoBuffers());
+    void keepAlivesHaveRSocketsLayout() {
+        RSocketFrame question = RSocketFrame.keepAlive(RSocketFrame.RESPOND, new byte[] {1, 2, 3});
+        ByteBuf theirs = RawPeer.keepAlive(new byte[] {1, 2, 3});
 
-        assertThatThrownBy(() -> output.write(frame)).isInstanceOf(OutOfMemoryError.class);
-        assertThat(frame.refCnt()).isZero();
-    }
-
-    @Test
-    void anAnswerHoldsNothingOfTheBufferThatItsQuestionWasReadInto() {
-        ByteBuf asked = RawPeer.keepAlive(new byte[] {1, 2, 3});
-        ByteBuf read = Unpooled.directBuffer(1 << 20).writeBytes(asked);
-        asked.release();
-        ByteBuf question = read.readRetainedSlice(read.readableBytes());
-        read.release();
-
-        ByteBuf answer = output.answer(question);
-        question.release();
-
-        assertThat(read.refCnt()).isZero();
-        assertThat(ByteBufUtil.hexDump(answer)).isEqualTo("000000000c000000000000000000010203");
-        answer.release();
+        assertThat(question.bytes).isEqualTo(ByteBufUtil.getBytes(theirs));
+        assertThat(ByteBufUtil.hexDump(RSocketFrame.keepAlive(0, question.keepAliveData()).bytes))
+                .isEqualTo("000000000c000000000000000000010203");
+        theirs.release();
     }
 }

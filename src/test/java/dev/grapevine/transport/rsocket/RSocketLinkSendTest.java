@@ -14,13 +14,17 @@ import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.transport.LaneScheduler;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.wire.Hello;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.rsocket.frame.RequestNFrameCodec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -67,7 +71,7 @@ class RSocketLinkSendTest {
     /** How long a message has to be for a wire frame of so many bytes. */
     private int messageFor(int wireBytes) {
         ByteBuf encoded = codec.encode(Lane.DATA, batch(wireBytes), channel.alloc());
-        int around = encoded.readableBytes() - SharedCodec.PREFIX_BYTES - wireBytes;
+        int around = encoded.readableBytes() - RSocketFrame.PREFIX_BYTES - wireBytes;
         encoded.release();
         return wireBytes - around;
     }
@@ -99,7 +103,7 @@ class RSocketLinkSendTest {
         link.send(Lane.DATA, batch(longest));
         assertThat(rejected).isEmpty();
         ByteBuf sent = channel.readOutbound();
-        assertThat(sent.readableBytes()).isEqualTo(SharedCodec.PREFIX_BYTES + LinkLimits.DEFAULT.maxFrameBytes());
+        assertThat(sent.readableBytes()).isEqualTo(RSocketFrame.PREFIX_BYTES + LinkLimits.DEFAULT.maxFrameBytes());
         assertThat(sent.getMedium(0)).isEqualTo(sent.readableBytes() - RSocketFrame.LENGTH_BYTES);
         sent.release();
 
@@ -213,5 +217,32 @@ class RSocketLinkSendTest {
                         .toList())
                 .isSorted()
                 .hasSize(20);
+    }
+
+    @Test
+    void aFrameWhoseLengthFindsNoBufferIsLetGo() {
+        ByteBuf frame = RequestNFrameCodec.encode(UnpooledByteBufAllocator.DEFAULT, 7, 5);
+        channel.config().setAllocator(new NoBuffers());
+
+        assertThatThrownBy(() -> connection.sendFrame(7, frame)).isInstanceOf(OutOfMemoryError.class);
+
+        assertThat(frame.refCnt()).isZero();
+    }
+
+    @Test
+    void creditLeavesInOneFlushWithTheReply() throws Exception {
+        ByteBuf encoded = codec.encode(Lane.DATA, batch(LaneScheduler.GRANT_BYTES), channel.alloc());
+        RSocketFrame request = new RSocketFrame(ByteBufUtil.getBytes(encoded.skipBytes(RSocketFrame.LENGTH_BYTES)));
+        encoded.release();
+        try (WatchedChannel watched = new WatchedChannel()) {
+            RSocketLink there = link(connection(watched.channel()));
+
+            List<String> seen = watched.turn(() -> {
+                there.receive().subscribe(frames -> there.send(Lane.DATA, batch(1)));
+                there.receiver(Lane.DATA).receive(request);
+            });
+
+            assertThat(seen).hasSize(3).startsWith("00000a00000007200000000001").endsWith("|");
+        }
     }
 }

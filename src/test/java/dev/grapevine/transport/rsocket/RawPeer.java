@@ -90,7 +90,7 @@ final class RawPeer implements AutoCloseable {
             int length = in.readUnsignedByte() << 16 | in.readUnsignedShort();
             byte[] frame = new byte[length];
             in.readFully(frame);
-            return RSocketFrame.type(Unpooled.wrappedBuffer(frame));
+            return new RSocketFrame(frame).type;
         } catch (IOException endOrResetBetweenFramesOrWithin) {
             return -1;
         }

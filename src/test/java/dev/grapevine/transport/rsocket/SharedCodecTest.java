@@ -19,6 +19,7 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.rsocket.frame.FrameLengthCodec;
 import io.rsocket.frame.PayloadFrameCodec;
 import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -72,7 +73,8 @@ class SharedCodecTest {
     }
 
     private List<Frame> decoded(ByteBuf bytes) {
-        return codec.decode(bytes.slice(SharedCodec.PREFIX_BYTES, bytes.writerIndex() - SharedCodec.PREFIX_BYTES))
+        return codec.decode(
+                        new RSocketFrame(ByteBufUtil.getBytes(bytes.duplicate().skipBytes(RSocketFrame.LENGTH_BYTES))))
                 .frames();
     }
 
@@ -167,5 +169,26 @@ class SharedCodecTest {
         ByteBuf one = codec.encode(Lane.DATA, List.of(run(1, 10)), allocator);
         assertThat(decoded(one)).containsExactly(run(1, 10));
         one.release();
+    }
+
+    @Test
+    void eachLinkGetsTheWholeBatchHoweverMuchTheOthersHaveWritten() {
+        List<Frame> batch = List.of(run(1, 10));
+        codec.encode(Lane.DATA, batch, allocator).skipBytes(20).release();
+        ByteBuf second = codec.encode(Lane.DATA, batch, allocator);
+        assertThat(decoded(second)).isEqualTo(batch);
+        ByteBuffer pending = second.internalNioBuffer(0, second.readableBytes());
+        pending.get(new byte[5]);
+        second.skipBytes(5);
+
+        ByteBuf third = codec.encode(Lane.DATA, batch, allocator);
+        third.internalNioBuffer(0, third.readableBytes()).get();
+        allocator.buffer().writeBytes(third, 0, third.readableBytes()).release();
+
+        assertThat(decoded(third)).isEqualTo(batch);
+        assertThat(second.readerIndex()).isEqualTo(5);
+        assertThat(pending).isEqualTo(second.nioBuffer());
+        second.release();
+        third.release();
     }
 }
