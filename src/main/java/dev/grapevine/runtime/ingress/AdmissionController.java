@@ -9,6 +9,7 @@ import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.topic.Priority;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -129,6 +130,10 @@ public final class AdmissionController {
     private volatile long bufferedBytes;
     private volatile long throttledBytes;
     private long tickets;
+
+    /** False if nothing has waited since {@link #hasWaiters} found no waiter, which saves each step a visit to the queues. */
+    private boolean mayHaveWaiters;
+
     private boolean admitting;
     private boolean scheduled;
     private boolean ended;
@@ -225,6 +230,7 @@ public final class AdmissionController {
 
     /** Queues a waiter. {@link #admitArrivals} must follow. */
     void add(Waiter waiter) {
+        mayHaveWaiters = true;
         waiter.ticket = ++tickets;
         waiter.queuedAt = eventLoop.now(TimeUnit.NANOSECONDS);
         boolean isLarge = waiter instanceof Source && waiter.isLarge(); // single calls share a queue, to stay in order
@@ -239,6 +245,12 @@ public final class AdmissionController {
     }
 
     public boolean hasWaiters() {
+        assert mayHaveWaiters || !findsWaiter();
+        mayHaveWaiters = mayHaveWaiters && findsWaiter();
+        return mayHaveWaiters;
+    }
+
+    private boolean findsWaiter() {
         boolean any = !throttled.isEmpty();
         for (int i = 0; i < shared.size() && !any; i++) {
             any = !shared.get(i).isEmpty();
@@ -340,7 +352,7 @@ public final class AdmissionController {
 
     /** Returns the next queue with a waiter and capacity. In arrival order, neither small nor large messages starve. */
     private @Nullable WaitQueue next() {
-        return earliest(waitlist.heads(), earliest(active, null));
+        return hasWaiters() ? earliest(waitlist.heads(), earliest(active, null)) : null;
     }
 
     private @Nullable WaitQueue earliest(List<WaitQueue> queues, @Nullable WaitQueue soFar) {
@@ -445,9 +457,9 @@ public final class AdmissionController {
 
     /** Passes a non-empty batch of one stream to the core. Returns the reason if it was refused, otherwise null. */
     @Nullable String publish(List<PublishCall> batch) {
-        return publish(
-                batch.get(0).flow().stream(),
-                batch.stream().map(call -> call.payload).toList());
+        Bytes[] payloads = new Bytes[batch.size()];
+        Arrays.setAll(payloads, i -> batch.get(i).payload);
+        return publish(batch.get(0).flow().stream(), List.of(payloads));
     }
 
     private @Nullable String publish(String stream, List<Bytes> payloads) {
@@ -478,7 +490,8 @@ public final class AdmissionController {
     /** Records for {@link #isClear} whether the next small message would have to wait. */
     void checkBlocked(Priority priority) {
         boolean blocked = !room.isThere(priority, false);
-        for (WaitQueue queue : shared) {
+        for (int i = 0; mayHaveWaiters && i < shared.size(); i++) {
+            WaitQueue queue = shared.get(i);
             blocked |= queue.priority == priority && !queue.isLarge && !queue.isEmpty();
         }
         if (priority == Priority.CRITICAL) {

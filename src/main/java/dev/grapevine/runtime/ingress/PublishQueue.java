@@ -168,7 +168,11 @@ final class PublishQueue {
             return;
         }
         String refusal = admission.publish(batch);
-        batch.forEach(call -> accepted.release(HeaderedBytes.size(call.payload)));
+        long bytes = 0;
+        for (PublishCall call : batch) {
+            bytes += HeaderedBytes.size(call.payload);
+        }
+        accepted.release(batch.size(), bytes);
         if (refusal != null) {
             stopping.set(true);
             log.warn(

@@ -37,6 +37,9 @@ final class PeerLink {
     /** Whether the connection is to be replaced. */
     boolean isStalled;
 
+    /** Whether frames were added since the last flush. */
+    boolean isDirty;
+
     PeerLink(Link link, int maxBatchBytes, Runnable onDrained) {
         this.link = link;
         this.control = new Outbox(maxBatchBytes, CONTROL_BYTES, true, onDrained);
@@ -71,6 +74,7 @@ final class PeerLink {
     }
 
     void flush() {
+        isDirty = false;
         control.flush();
         critical.flush();
         data.flush();

@@ -76,6 +76,9 @@ public final class PeerLinks implements AdmissionController.Room {
     /** False if no peer is skipped or has a full outbox, which saves each step a visit to all links. */
     private boolean mayBeLoaded;
 
+    /** False if the outboxes were empty at the last report and after each flush since. */
+    private boolean mayHaveQueued;
+
     private final LongSupplier nanos;
     private final Map<Lane, Long> reportedBytes = new EnumMap<>(Lane.class);
     private Outbox.@Nullable SizedFrame lastSent;
@@ -182,6 +185,7 @@ public final class PeerLinks implements AdmissionController.Room {
             log.debug("Replaced the stalled connection to {}", origin);
         }
         old.moveTo(peer);
+        mayHaveQueued = true;
         return retire(old, peer);
     }
 
@@ -255,7 +259,10 @@ public final class PeerLinks implements AdmissionController.Room {
             outbox.expedite(measured);
         }
         mayBeLoaded |= outbox.isFull();
-        dirty.add(peer);
+        if (!peer.isDirty) {
+            peer.isDirty = true;
+            dirty.add(peer);
+        }
     }
 
     /** Returns whether the lane carries frames that the peer has not requested. */
@@ -318,11 +325,13 @@ public final class PeerLinks implements AdmissionController.Room {
      */
     public boolean flush() {
         boolean any = !dirty.isEmpty();
-        if (isCorked) {
+        if (isCorked || !any) {
             return any;
         }
         for (int i = 0; i < dirty.size(); i++) {
-            dirty.get(i).flush();
+            PeerLink peer = dirty.get(i);
+            peer.flush();
+            mayHaveQueued |= peer.queuedBytes() > 0;
         }
         dirty.clear();
         lastSent = null;
@@ -403,11 +412,17 @@ public final class PeerLinks implements AdmissionController.Room {
 
     /** Reports the queued bytes of each lane to the observer, if they have changed. */
     public void reportQueuedBytes() {
+        if (!mayHaveQueued) {
+            assert links.values().stream().allMatch(peer -> peer.isDirty || peer.queuedBytes() == 0);
+            return;
+        }
+        mayHaveQueued = false;
         for (Lane lane : Lane.values()) {
             long bytes = 0;
             for (PeerLink peer : links.values()) {
                 bytes += peer.outbox(lane).bytes();
             }
+            mayHaveQueued |= bytes > 0;
             @Nullable Long before = reportedBytes.put(lane, bytes);
             if (bytes != (before == null ? 0 : before)) {
                 observer.outboxChanged(lane, bytes);
