@@ -7,8 +7,9 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -25,13 +26,8 @@ final class LifoHandoffQueue extends AbstractQueue<Runnable> implements Blocking
 
     /** A waiting thread and the task assigned to it, which is null until the handoff. */
     private static final class Waiter {
-        final Condition assigned;
-
-        @Nullable Runnable task;
-
-        Waiter(Condition assigned) {
-            this.assigned = assigned;
-        }
+        final Thread thread = Thread.currentThread();
+        volatile @Nullable Runnable task;
     }
 
     private final ReentrantLock lock = new ReentrantLock();
@@ -40,6 +36,12 @@ final class LifoHandoffQueue extends AbstractQueue<Runnable> implements Blocking
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
 
     private final ArrayDeque<Waiter> idle = new ArrayDeque<>();
+
+    private final LongSupplier clock;
+
+    LifoHandoffQueue(LongSupplier clock) {
+        this.clock = clock;
+    }
 
     /**
      * Acquires the lock by spinning, because the caller may be an event loop, which must not be parked. The lock is
@@ -54,29 +56,32 @@ final class LifoHandoffQueue extends AbstractQueue<Runnable> implements Blocking
 
     @Override
     public boolean offer(Runnable task) {
-        spinLock();
-        try {
-            Waiter last = idle.pollLast();
-            if (last != null) {
-                last.task = task;
-                last.assigned.signal();
-            }
-            return last != null;
-        } finally {
-            lock.unlock();
-        }
+        return handOff(task, false);
     }
 
     @Override
     public void put(Runnable task) {
+        handOff(task, true);
+    }
+
+    /** Returns whether a thread took the task. It wakes outside the lock, and does not need the lock to start. */
+    private boolean handOff(Runnable task, boolean mayQueue) {
+        Waiter last;
         spinLock();
         try {
-            if (!offer(task)) {
+            last = idle.pollLast();
+            if (last != null) {
+                last.task = task;
+            } else if (mayQueue) {
                 tasks.add(task);
             }
         } finally {
             lock.unlock();
         }
+        if (last != null) {
+            LockSupport.unpark(last.thread);
+        }
+        return last != null;
     }
 
     @Override
@@ -90,29 +95,29 @@ final class LifoHandoffQueue extends AbstractQueue<Runnable> implements Blocking
 
     @Override
     public @Nullable Runnable poll(long timeout, TimeUnit unit) throws InterruptedException {
+        Waiter self = new Waiter();
         lock.lockInterruptibly();
         try {
-            Runnable task = tasks.poll();
-            return task != null ? task : await(unit.toNanos(timeout));
+            if (!tasks.isEmpty()) {
+                return tasks.remove();
+            }
+            idle.addLast(self);
         } finally {
             lock.unlock();
         }
+        return await(self, unit.toNanos(timeout));
     }
 
-    private @Nullable Runnable await(long nanos) throws InterruptedException {
-        Waiter self = new Waiter(lock.newCondition());
-        idle.addLast(self);
-        try {
-            for (long left = nanos; left > 0 && self.task == null; ) {
-                left = self.assigned.awaitNanos(left);
-            }
-        } catch (InterruptedException e) {
-            if (self.task == null) {
-                throw e;
-            }
-            Thread.currentThread().interrupt(); // preserves the interrupt without losing the assigned task
-        } finally {
-            idle.remove(self);
+    private @Nullable Runnable await(Waiter self, long nanos) throws InterruptedException {
+        long start = clock.getAsLong();
+        for (long left = nanos;
+                self.task == null && left > 0 && !self.thread.isInterrupted();
+                left = nanos - (clock.getAsLong() - start)) {
+            LockSupport.parkNanos(this, left);
+        }
+        // A task that was assigned meanwhile wins, and the interrupt is preserved.
+        if (self.task == null && locked(() -> idle.remove(self)) && Thread.interrupted()) {
+            throw new InterruptedException();
         }
         return self.task;
     }

@@ -35,7 +35,7 @@ public final class UserThreads implements Scheduler {
     private final LongSupplier nanos;
     private final AtomicInteger started = new AtomicInteger();
     private final Sinks.Empty<Void> terminated = Sinks.empty();
-    private final LifoHandoffQueue queue = new LifoHandoffQueue();
+    private final LifoHandoffQueue queue;
     private final Pool pool;
     private final Scheduler tasks;
 
@@ -56,6 +56,7 @@ public final class UserThreads implements Scheduler {
     private UserThreads(String name, Duration keepAlive, int maxThreads, LongSupplier nanos) {
         this.nanos = nanos;
         this.name = name;
+        this.queue = new LifoHandoffQueue(nanos);
         this.pool = new Pool(keepAlive, maxThreads);
         this.tasks = Schedulers.fromExecutor(pool, true);
     }

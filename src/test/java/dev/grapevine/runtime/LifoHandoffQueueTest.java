@@ -18,7 +18,7 @@ class LifoHandoffQueueTest {
 
     private static final long PATIENCE = 60;
 
-    private final LifoHandoffQueue queue = new LifoHandoffQueue();
+    private final LifoHandoffQueue queue = new LifoHandoffQueue(System::nanoTime);
 
     /** A thread that waits for one task and tells its number once it has one; waits until it waits. */
     private Thread waiter(int number, BlockingQueue<Integer> served) throws InterruptedException {
