@@ -412,8 +412,8 @@ public final class PeerLinks implements AdmissionController.Room {
 
     /** Reports the queued bytes of each lane to the observer, if they have changed. */
     public void reportQueuedBytes() {
-        if (!mayHaveQueued) {
-            assert links.values().stream().allMatch(peer -> peer.isDirty || peer.queuedBytes() == 0);
+        if (!mayHaveQueued && dirty.isEmpty()) {
+            assert links.values().stream().allMatch(peer -> peer.queuedBytes() == 0);
             return;
         }
         mayHaveQueued = false;
