@@ -132,6 +132,7 @@ final class PeerCoordinator implements RelayRouter.Listener {
         out.add(change);
         cores.overlay.setStalled(peer, change.isStalled(), now, out);
         cores.relays.linkChanged(change, now);
+        cores.quorum.confirmations().checkSoon();
         if (!change.isStalled() && peers.isRelayed(peer)) {
             peers.link(peers.member(peer));
             resume(peers.member(peer), now);

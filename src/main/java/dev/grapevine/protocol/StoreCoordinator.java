@@ -49,9 +49,10 @@ final class StoreCoordinator implements AntiEntropyCore.Listener, QuorumCore.Nod
     void receive(Origin peer, AntiEntropyFrame frame, Time now) {
         if (frame instanceof AntiEntropyFrame.AppliedQuery query) {
             cores.quorum.confirmations().answer(peer, query, cores.out);
+        } else {
+            cores.stores.receive(peer, frame, now, cores.out);
         }
-        cores.stores.receive(peer, frame, now, cores.out);
-        cores.quorum.confirmations().check(now, cores.out);
+        cores.quorum.received(frame, now, cores.out);
     }
 
     void tick(Time now) {
@@ -86,6 +87,6 @@ final class StoreCoordinator implements AntiEntropyCore.Listener, QuorumCore.Nod
     }
 
     long untilTick(Time now) {
-        return cores.quorum.confirmations().isEmpty() ? cores.stores.untilTick(now) : 0;
+        return Math.min(cores.quorum.untilTick(now), cores.stores.untilTick(now));
     }
 }

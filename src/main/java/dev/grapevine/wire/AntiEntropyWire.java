@@ -220,16 +220,18 @@ final class AntiEntropyWire {
         String store = ValueWire.readName(in);
         long number = in.readVarint("number");
         CausalContext context = ContextWire.readForgotten(in, ContextWire.read(in));
-        return new Applied(
-                store, number, context, recovering, in.remaining() > 0 && in.readBoolean("knows only voters"));
+        boolean knowsOnlyVoters = in.remaining() > 0 && in.readBoolean("knows only voters");
+        boolean isTwinEmpty = in.remaining() > 0 && in.readBoolean("twin is empty");
+        return new Applied(store, number, context, recovering, knowsOnlyVoters, isTwinEmpty);
     }
 
     private static void writeApplied(WireWriter out, Applied applied) {
         out.writeVarint(applied.number(), "number");
         ContextWire.write(out, applied.context());
-        if (applied.knowsOnlyVoters()) {
+        if (applied.knowsOnlyVoters() || applied.isTwinEmpty()) {
             ContextWire.write(out, applied.context().forgotten());
-            out.writeBoolean(true);
+            out.writeBoolean(applied.knowsOnlyVoters());
+            out.writeBoolean(applied.isTwinEmpty());
         } else {
             ContextWire.writeForgotten(out, applied.context());
         }

@@ -69,7 +69,10 @@ class ForwardCompatibilityTest {
     void aConfirmationKeepsEachCombinationOfItsOptionalFields() {
         for (CausalContext context : List.of(CausalContext.EMPTY, new RandomFrames(1).context())) {
             List<Frame> frames = List.of(
-                    new Applied("store", 1, context, false, false), new Applied("store", 2, context, false, true));
+                    new Applied("store", 1, context, false, false, false),
+                    new Applied("store", 2, context, false, true, false),
+                    new Applied("store", 3, context, false, false, true),
+                    new Applied("store", 4, context, false, true, true));
             ByteBuf wire = codec.encode(frames, UnpooledByteBufAllocator.DEFAULT);
             assertThat(codec.decode(wire).frames()).isEqualTo(frames);
             wire.release();

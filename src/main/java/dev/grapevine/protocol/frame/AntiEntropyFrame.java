@@ -181,17 +181,24 @@ public sealed interface AntiEntropyFrame extends Frame
      * @param recovering whether the sender may lack writes that a majority confirmed before it started
      * @param knowsOnlyVoters whether the sender knows of no member that could take the voter slot of the receiver. Set only
      *     if the receiver has left
+     * @param isTwinEmpty whether the sender has applied nothing to the other store of the same map; 0.5.0 never sets it
      */
-    record Applied(String store, long number, CausalContext context, boolean recovering, boolean knowsOnlyVoters)
+    record Applied(
+            String store,
+            long number,
+            CausalContext context,
+            boolean recovering,
+            boolean knowsOnlyVoters,
+            boolean isTwinEmpty)
             implements AntiEntropyFrame {
         /** Creates the answer of a recovered member. */
         public Applied(String store, long number, CausalContext context) {
-            this(store, number, context, false, false);
+            this(store, number, context, false, false, false);
         }
 
         @Override
         public int size() {
-            return 17 + SizeBounds.text(store) + SizeBounds.context(context);
+            return 18 + SizeBounds.text(store) + SizeBounds.context(context);
         }
     }
 

@@ -50,6 +50,7 @@ final class Census {
 
     private @Nullable SortedTree<Siblings> decoded;
     private boolean isCurrent;
+    private long version;
     private VoterSet voters = new VoterSet(Set.of(), 0);
 
     /** The number of voters before the syncs in progress. News of a leave must not overtake the state that was handed over. */
@@ -127,6 +128,12 @@ final class Census {
         return store.get().sum();
     }
 
+    /** Returns a number that changes with the entries and with the membership. */
+    long version() {
+        refresh();
+        return version;
+    }
+
     Collection<CensusEntry> all() {
         refresh();
         return entries.values();
@@ -174,6 +181,7 @@ final class Census {
         }
         if (!isCurrent) {
             isCurrent = true;
+            version++;
             absent.clear();
             entries.values().stream()
                     .filter(entry -> !writers.isRunning(entry.member().id()) && !isPredecessor(entry))
@@ -362,7 +370,10 @@ final class Census {
      * {@link Long#MIN_VALUE}. A majority need not consider the members that it saw fail.
      */
     long renewalHorizon() {
-        boolean isMinority = !absent().isEmpty() && isMinority();
+        if (absent().isEmpty()) {
+            return Long.MIN_VALUE;
+        }
+        boolean isMinority = isMinority();
         return absent.stream()
                 .filter(entry -> entry.status() == Status.MISSING || (entry.status() == Status.LOST && isMinority))
                 .mapToLong(CensusEntry::absentSince)
@@ -371,6 +382,6 @@ final class Census {
     }
 
     private int count(Predicate<CensusEntry> condition) {
-        return (int) absent().stream().filter(condition).count();
+        return absent().isEmpty() ? 0 : (int) absent.stream().filter(condition).count();
     }
 }

@@ -8,7 +8,6 @@ import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.StoreReader;
 import dev.grapevine.protocol.stores.quorum.CensusEntry.Status;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -72,11 +71,10 @@ final class CensusWriter {
         boolean isNew = tracker.state() == VoterState.RECOVERING && !hasOwnSlot();
         isRetiring = false;
         tracker.evaluate();
-        boolean keepsEntry = tracker.isReady() && census.isInUse() && !tracker.hasLeft();
-        if (!keepsEntry) {
+        if (!keepsEntry()) {
             return List.of();
         }
-        boolean isAging = now.nanos() - agedAt >= MINUTE_NANOS;
+        boolean isAging = isAging(now);
         agedAt = isAging ? now.nanos() : agedAt;
         Map<Origin, Long> earlier = absentFrom;
         absentFrom = new HashMap<>();
@@ -101,6 +99,19 @@ final class CensusWriter {
         }
         keepOwnEntry();
         return take();
+    }
+
+    private boolean keepsEntry() {
+        return tracker.isReady() && census.isInUse() && !tracker.hasLeft();
+    }
+
+    boolean isAging(Time now) {
+        return now.nanos() - agedAt >= MINUTE_NANOS && keepsEntry();
+    }
+
+    /** Returns whether this member votes, and no voter is absent or suspended. Syncs and links then change nothing. */
+    boolean isSettled() {
+        return tracker.votes() && census.absentVoters() == 0 && census.suspended() == null;
     }
 
     /** Returns the writes that retire all absent voters without a majority, one for each. */
@@ -278,7 +289,7 @@ final class CensusWriter {
     }
 
     private List<Input.Write> take() {
-        List<Input.Write> due = writes.isEmpty() ? List.of() : new ArrayList<>(writes.values());
+        List<Input.Write> due = List.copyOf(writes.values());
         writes.clear();
         return due;
     }

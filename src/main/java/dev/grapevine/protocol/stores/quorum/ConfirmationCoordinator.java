@@ -1,8 +1,8 @@
 package dev.grapevine.protocol.stores.quorum;
 
 import dev.grapevine.bytes.Bytes;
-import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotSet;
+import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.AppliedQuery;
@@ -20,16 +20,19 @@ import dev.grapevine.protocol.stores.FrameValidator;
 import dev.grapevine.protocol.stores.LinkDemand;
 import dev.grapevine.protocol.stores.StoreReader;
 import dev.grapevine.protocol.stores.StoreRegistry;
-import dev.grapevine.protocol.stores.quorum.PendingCall.Place;
+import dev.grapevine.protocol.stores.quorum.PendingCall.Part;
 import dev.grapevine.protocol.stores.quorum.PendingCall.Progress;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +49,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A write is applied without catching up after half its time limit, before a later local write of its key, and at
  * shutdown. Unconfirmed writes thus take effect, in local order. The call fails if catching up then brings another
  * write of the key.
+ *
+ * <p>A frame advances the calls of its map, and a tick advances all. A call needs no tick before an answer is overdue.
  */
 public final class ConfirmationCoordinator {
 
@@ -66,6 +71,14 @@ public final class ConfirmationCoordinator {
     /** An answer that waits until what it reports is on disk. */
     private record HeldAnswer(long position, Effect.Send send) {}
 
+    /** The calls on one store and its twin, in order. */
+    private static final class Group {
+        final List<PendingCall> calls = new ArrayList<>();
+        long checkedAt;
+    }
+
+    private record Place(Origin peer, String store) {}
+
     private record Query(long number, long sentAt) {}
 
     private record Slot(String store, Bytes key) {}
@@ -76,7 +89,7 @@ public final class ConfirmationCoordinator {
     private final StoreRegistry stores;
     private final Collection<Origin> links;
     private final VoterTracker tracker;
-    private final Set<PendingCall> calls = new LinkedHashSet<>();
+    private final Map<String, Group> groups = new LinkedHashMap<>();
     private final Map<Place, Query> inFlight = new HashMap<>();
 
     /** Writes in their first phase, in call order for each key. */
@@ -85,8 +98,10 @@ public final class ConfirmationCoordinator {
     private final ArrayDeque<HeldAnswer> held = new ArrayDeque<>();
 
     private long lastQuery;
-    private long checkedAt;
     private boolean writing;
+
+    /** When a tick is needed, if at all. It outlasts its call, so that a series of calls sets the timer only once. */
+    private @Nullable Long dueAt;
 
     ConfirmationCoordinator(StoreRegistry stores, LinkDemand demand, ClusterView cluster, VoterTracker tracker) {
         this.stores = stores;
@@ -97,8 +112,29 @@ public final class ConfirmationCoordinator {
         this.tracker = tracker;
     }
 
-    public boolean isEmpty() {
-        return calls.isEmpty() && inFlight.isEmpty();
+    long untilTick(Time now) {
+        assert dueAt != null || groups.isEmpty() : "a pending call has no deadline";
+        return dueAt == null ? Long.MAX_VALUE : Math.max(0, dueAt - now.nanos());
+    }
+
+    private void tickBy(long deadline) {
+        if (dueAt == null || deadline - dueAt < 0) {
+            dueAt = deadline;
+        }
+    }
+
+    /** Returns whether a time is still ahead, and then plans a tick for it. */
+    private boolean waitsUntil(long time, Time now) {
+        boolean isAhead = time - now.nanos() > 0;
+        if (isAhead) {
+            tickBy(time);
+        }
+        return isAhead;
+    }
+
+    /** Has the next tick advance the pending calls, after a change of members, links or votes. */
+    public void checkSoon() {
+        groups.forEach((map, group) -> tickBy(group.checkedAt));
     }
 
     /** Starts to wait for other members. The outcome is an {@link Effect.Confirmed}. */
@@ -116,8 +152,8 @@ public final class ConfirmationCoordinator {
         boolean isOfMap = key != null
                 || (wanted.what() != Confirm.What.WRITTEN && wanted.what() != Confirm.What.WRITTEN_THEN_READ);
         String twin = isOfMap ? stores.twin(wanted.store()) : null;
-        List<String> names = twin == null ? List.of(wanted.store()) : List.of(wanted.store(), twin);
-        PendingCall call = new PendingCall(wanted, names, now.nanos(), lastQuery, key);
+        PendingCall call = new PendingCall(wanted, twin, now.nanos(), lastQuery, key);
+        call.includeTwinIf(stores::isWritten);
         if (key != null) {
             call.write = write;
             unwritten
@@ -131,8 +167,9 @@ public final class ConfirmationCoordinator {
             ask(call, now, out); // even if no peer is awaited, since a prompt answer makes one responsive again
         }
         if (!advance(call, now, out)) {
-            checkedAt = calls.isEmpty() ? now.nanos() : checkedAt;
-            calls.add(call);
+            Group group = groups.computeIfAbsent(TypedValue.name(wanted.store()), map -> new Group());
+            group.checkedAt = group.calls.isEmpty() ? now.nanos() : group.checkedAt;
+            group.calls.add(call);
             ask(call, now, out);
         }
     }
@@ -147,7 +184,7 @@ public final class ConfirmationCoordinator {
 
     /** Applies all pending writes, so that they are handed over. */
     public void flush() {
-        calls.forEach(this::write);
+        groups.forEach((map, group) -> group.calls.forEach(this::write));
     }
 
     private void write(PendingCall call) {
@@ -171,9 +208,13 @@ public final class ConfirmationCoordinator {
 
     /** Answers a peer's query with the store's context. */
     public void answer(Origin from, AppliedQuery query, Effects out) {
-        CausalContext context = stores.context(query.store());
-        boolean votes = tracker.votesFor(query.census());
-        Applied answer = new Applied(query.store(), query.number(), context, !votes, tracker.isSlotVacant(from));
+        Applied answer = new Applied(
+                query.store(),
+                query.number(),
+                stores.context(query.store()),
+                !tracker.votesFor(query.census()),
+                tracker.isSlotVacant(from),
+                !stores.isWritten(TypedValue.twin(query.store())));
         Effect.Send send = new Effect.Send(from, Lane.DATA, answer);
         long position = stores.confirmablePosition(query.store());
         if (stores.journal().isConfirmable(position)) {
@@ -186,11 +227,10 @@ public final class ConfirmationCoordinator {
     /** Sends the answers whose state has reached the disk, and rechecks the calls. */
     public void synced(long position, Time now, Effects out) {
         stores.journal().synced(position);
-        checkedAt -= calls.size() * CHECK_NANOS_PER_CALL; // the next check may be the last before a tick
         while (!held.isEmpty() && held.element().position <= position) {
             out.add(held.remove().send);
         }
-        check(now, out);
+        groups.values().removeIf(group -> advance(group, now, out));
     }
 
     public void answered(Origin from, Applied answer, Time now, Effects out) {
@@ -202,41 +242,53 @@ public final class ConfirmationCoordinator {
             return;
         }
         Place place = new Place(from, answer.store());
-        DotSet there = DotSet.of(answer.context());
         Query query = inFlight.get(place);
         if (query != null && query.number <= answer.number()) {
             inFlight.remove(place);
-            responsive.answeredPromptly(place, there); // or the query would have expired
-        }
-        boolean reading = false;
-        for (PendingCall call : calls) {
-            if (answer.number() > call.lastEarlierQuery && call.stores.contains(answer.store())) {
-                call.answered(place, there, !answer.recovering() || tracker.isFellowLeaver(from), now);
-                call.isSlotVacant &= answer.knowsOnlyVoters() || !call.at(place).recovered;
-                reading |= !call.ordered;
+            if (now.nanos() - query.sentAt < RETRY_NANOS) {
+                responsive.answeredPromptly(from, answer);
             }
         }
-        if (reading) {
-            stores.fetch(from, answer.store(), there, now, out);
-        }
-        checkAll(now, out);
+        groups.computeIfPresent(TypedValue.name(answer.store()), (map, group) -> {
+            DotSet there = DotSet.of(answer.context());
+            boolean isVote = !answer.recovering() || tracker.isFellowLeaver(from);
+            boolean isBehind = false;
+            for (PendingCall call : group.calls) {
+                isBehind |= call.answered(from, answer, there, isVote, stores, now);
+            }
+            if (isBehind) {
+                stores.fetch(from, answer.store(), there, now, out);
+            }
+            return advance(group, now, out) ? null : group;
+        });
     }
 
-    /**
-     * Rechecks the calls after a tick or an applied frame. With many calls most checks are skipped, or a burst would
-     * take quadratic time.
-     */
+    /** Rechecks all calls, and plans the next tick. */
     public void check(Time now, Effects out) {
-        if (!isEmpty() && now.nanos() - checkedAt >= (calls.size() - FEW_CALLS) * CHECK_NANOS_PER_CALL) {
-            checkAll(now, out);
+        if (dueAt != null || !inFlight.isEmpty()) {
+            dueAt = null;
+            inFlight.values().removeIf(query -> now.nanos() - query.sentAt >= RETRY_NANOS);
+            groups.values().removeIf(group -> check(group, now, out));
         }
     }
 
-    private void checkAll(Time now, Effects out) {
-        checkedAt = now.nanos();
-        inFlight.values().removeIf(query -> now.nanos() - query.sentAt >= RETRY_NANOS);
-        calls.removeIf(call -> advance(call, now, out));
-        calls.forEach(call -> ask(call, now, out)); // after all writes of this step
+    /** Rechecks the calls on a store that may have changed. */
+    void check(String store, Time now, Effects out) {
+        groups.computeIfPresent(TypedValue.name(store), (map, group) -> check(group, now, out) ? null : group);
+    }
+
+    /** With many calls most checks are postponed, or a burst would take quadratic time. */
+    private boolean check(Group group, Time now, Effects out) {
+        long earliest = group.checkedAt + (group.calls.size() - FEW_CALLS) * CHECK_NANOS_PER_CALL;
+        return !waitsUntil(earliest, now) && advance(group, now, out);
+    }
+
+    /** Returns whether all calls have ended. */
+    private boolean advance(Group group, Time now, Effects out) {
+        group.checkedAt = now.nanos();
+        group.calls.removeIf(call -> advance(call, now, out));
+        group.calls.forEach(call -> ask(call, now, out)); // after all writes of this step
+        return group.calls.isEmpty();
     }
 
     /** Returns whether the call has ended. */
@@ -256,7 +308,8 @@ public final class ConfirmationCoordinator {
         if (needed - 1 <= members.size()) { // a minority dials nobody
             demand.add(needed - 1, elapsed);
         }
-        boolean read = call.ordered || hasRead(call, needed, members, elapsed);
+        int neededPeers = call.wanted.majority() && !tracker.votes() ? needed : needed - 1;
+        boolean read = call.ordered || hasRead(call, neededPeers, members, elapsed);
         Bytes key = call.key;
         Verdict verdict = null;
         boolean endsReadPhase = read && !call.ordered;
@@ -264,7 +317,7 @@ public final class ConfirmationCoordinator {
             call.ordered = true;
             if (call.write != null) {
                 write(call);
-            } else if (call.stores.stream().anyMatch(store -> stores.holdsForeignWrite(store, key))) {
+            } else if (holdsForeignWrite(call, key)) {
                 verdict = Verdict.UNORDERED; // writing again could undo a reaction to the first write
             } else {
                 call.requireState(stores);
@@ -275,12 +328,10 @@ public final class ConfirmationCoordinator {
         } else if (isImpossible || elapsed >= call.wanted.limit() / 2) {
             write(call); // an unconfirmed write stays in effect, and the error lists the members that have it
         }
-        Set<Origin> by = call.peers(members, progress -> key == null ? call.isSatisfied(progress) : progress.stored);
-        int votes =
-                key == null ? by.size() : call.peers(members, call::isStored).size();
-        boolean abstains = call.wanted.majority() && !tracker.votes();
-        boolean confirmed = read && votes + (abstains ? 0 : 1) >= needed;
-        if (confirmed && needsSeparateRead(call, needed)) {
+        List<Origin> votes = call.peers(members, call::isSatisfied);
+        List<Origin> by = key == null ? votes : call.peers(members, progress -> progress.stored);
+        boolean confirmed = read && votes.size() >= neededPeers;
+        if (confirmed && needsSeparateRead(call, neededPeers)) {
             call.restartAsRead(lastQuery);
             return false;
         }
@@ -290,14 +341,19 @@ public final class ConfirmationCoordinator {
             verdict = confirmed ? Verdict.NOT_STORED : diagnose(call, members, needed, read ? by : null);
         }
         if (verdict != null) {
-            out.add(new Effect.Confirmed(call.wanted.id(), verdict, by, needed));
+            out.add(new Effect.Confirmed(call.wanted.id(), verdict, new TreeSet<>(by), needed));
         }
         return verdict != null;
     }
 
+    private boolean holdsForeignWrite(PendingCall call, Bytes key) {
+        call.includeTwinIf(stores::isWritten);
+        return call.parts.stream().anyMatch(part -> stores.holdsForeignWrite(part.store, key));
+    }
+
     /** Returns why too few members have confirmed; {@code copies} is null if the call has not ended its read. */
-    private Verdict diagnose(PendingCall call, Set<Origin> members, int needed, @Nullable Set<Origin> copies) {
-        Set<Origin> answered = copies == null ? call.peers(members, progress -> progress.caughtUp) : copies;
+    private Verdict diagnose(PendingCall call, Set<Origin> members, int needed, @Nullable List<Origin> copies) {
+        List<Origin> answered = copies == null ? call.peers(members, progress -> progress.caughtUp) : copies;
         boolean lacksVotes = answered.size() + 1 >= needed;
         // The first votes of a cluster take links to all members.
         boolean needsAll = call.wanted.majority() && (lacksVotes || !tracker.votes());
@@ -311,14 +367,12 @@ public final class ConfirmationCoordinator {
         boolean isLate = now.nanos() - call.startedAt >= call.wanted.limit();
         demand.add(present.size() - 1, 0);
         for (Origin peer : demand.isPossible(present.size() - 1) ? present : links) {
-            for (String store : call.stores) {
-                Place place = new Place(peer, store);
-                boolean isAwaited = !call.at(place).stored && present.contains(peer) && responsive.contains(peer, now);
-                if (isAwaited) {
+            for (Part part : call.parts) {
+                if (!part.at(peer).stored && present.contains(peer) && responsive.contains(peer, now)) {
                     if (!isLate) {
                         return false;
                     }
-                    responsive.missed(place, Objects.requireNonNull(call.required.get(store)), now);
+                    responsive.missed(peer, part.store, part.required, now);
                 }
             }
         }
@@ -330,50 +384,50 @@ public final class ConfirmationCoordinator {
      * An answer that shows the writes is also a read that follows them. Several peers of a majority answer at different
      * times, though: in between, another member could write to the earlier one and read from the later one.
      */
-    private boolean needsSeparateRead(PendingCall call, int needed) {
+    private boolean needsSeparateRead(PendingCall call, int neededPeers) {
         return call.wanted.what() == Confirm.What.WRITTEN_THEN_READ
                 && call.wanted.majority()
-                && !call.required.isEmpty()
-                && needed - (tracker.votes() ? 1 : 0) > 1;
+                && call.isSpreading
+                && neededPeers > 1;
     }
 
-    private boolean hasRead(PendingCall call, int needed, Set<Origin> members, long elapsed) {
+    private boolean hasRead(PendingCall call, int neededPeers, Set<Origin> members, long elapsed) {
         call.checkApplied(stores);
         if (call.wanted.ofAll() && !tracker.isReady()) {
             return false;
         }
-        int self = tracker.votes() ? 1 : 0;
-        if (call.peers(members, call::isRead).size() + (call.wanted.majority() ? self : 1) >= needed) {
+        if (call.peers(members, call::isRead).size() >= neededPeers) {
             return true;
         }
         // One slow member must not delay a write for all the others.
         return call.key != null
                 && elapsed >= RETRY_NANOS
-                && call.peers(members, progress -> progress.caughtUp && progress.recovered)
-                                        .size()
-                                + self
-                        >= tracker.majority();
+                && call.peers(members, peer -> peer.caughtUp && peer.recovered).size()
+                        >= tracker.majority() - (tracker.votes() ? 1 : 0);
     }
 
     private void ask(PendingCall call, Time now, Effects out) {
-        for (Origin peer : links) {
-            for (String store : call.stores) {
-                Place place = new Place(peer, store);
-                if (!inFlight.containsKey(place) && !call.isSatisfied(call.at(place))) {
-                    ask(call, place, now, out);
-                }
+        // An overdue call gets every tick: it may wait for dials, and for peers to count as slow.
+        tickBy(call.startedAt + Math.min(RETRY_NANOS, call.wanted.limit() / 2));
+        call.parts.forEach(part -> links.forEach(peer -> {
+            Progress progress = part.at(peer);
+            if (!call.isSatisfied(progress)) {
+                ask(call, new Place(peer, part.store), progress, now, out);
             }
-        }
+        }));
     }
 
-    private void ask(PendingCall call, Place place, Time now, Effects out) {
-        Progress progress = call.at(place);
+    private void ask(PendingCall call, Place place, Progress progress, Time now, Effects out) {
+        Query shared = inFlight.get(place);
+        if (shared != null && waitsUntil(shared.sentAt + RETRY_NANOS, now)) {
+            return;
+        }
         int repeats = progress.answers - QUICK_ANSWERS;
         if (repeats >= 0) {
-            if (now.nanos() - progress.answeredAt < 1_000_000L << Math.min(repeats, 8)) {
+            if (waitsUntil(progress.answeredAt + (1_000_000L << Math.min(repeats, 8)), now)) {
                 return;
             }
-            if (!call.required.isEmpty() && !progress.stored) {
+            if (call.isSpreading && !progress.stored) {
                 stores.sendDigest(place.peer(), place.store(), now, out);
             }
             boolean mayHaveOtherCensus = call.wanted.majority() && !progress.recovered;
@@ -388,6 +442,7 @@ public final class ConfirmationCoordinator {
     }
 
     void linkDown(Origin peer) {
+        checkSoon();
         responsive.linkDown(peer);
         inFlight.keySet().removeIf(place -> place.peer().equals(peer));
         held.removeIf(answer -> answer.send.to().equals(peer));

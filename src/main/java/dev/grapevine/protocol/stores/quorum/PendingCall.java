@@ -3,22 +3,37 @@ package dev.grapevine.protocol.stores.quorum;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
 import dev.grapevine.protocol.step.Input.Confirm;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.StoreRegistry;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The state of one call that waits for other members. */
 final class PendingCall {
 
-    /** One store at one peer. */
-    record Place(Origin peer, String store) {}
+    /** The call's progress with one store. */
+    static final class Part {
+        final String store;
+        private final Map<Origin, Progress> peers = new HashMap<>();
+
+        /** The operations that peers must apply, if the call {@link PendingCall#isSpreading}. */
+        DotSet required = new DotSet();
+
+        Part(String store) {
+            this.store = store;
+        }
+
+        Progress at(Origin peer) {
+            return peers.computeIfAbsent(peer, unused -> new Progress());
+        }
+    }
 
     /** The call's progress with one store at one peer. */
     static final class Progress {
@@ -30,7 +45,7 @@ final class PendingCall {
         /** Whether this member has applied {@link #reported}. */
         boolean caughtUp;
 
-        /** Whether the peer has applied {@link PendingCall#required}. */
+        /** Whether the peer has applied {@link Part#required}. */
         boolean stored;
 
         int answers;
@@ -38,8 +53,10 @@ final class PendingCall {
     }
 
     final Confirm wanted;
-    final List<String> stores;
     final long startedAt;
+
+    /** The call's store, and then its twin if any member may have written to that. */
+    final List<Part> parts = new ArrayList<>(2);
 
     /** Answers to queries up to this number may predate the call. */
     long lastEarlierQuery;
@@ -47,8 +64,8 @@ final class PendingCall {
     /** The key of a write; null for other calls. */
     final @Nullable Bytes key;
 
-    /** The operations that peers must apply, by store; empty until they are known. */
-    final Map<String, DotSet> required = new HashMap<>();
+    /** Whether peers must apply operations of this member. */
+    boolean isSpreading;
 
     /** The journal position that this member's own disk must reach. */
     long position;
@@ -64,35 +81,44 @@ final class PendingCall {
 
     private long censusHash;
 
-    private final Map<Place, Progress> places = new HashMap<>();
+    /** The other store of a map, until it is among the {@link #parts}. */
+    private @Nullable String twin;
 
-    PendingCall(Confirm wanted, List<String> stores, long startedAt, long lastEarlierQuery, @Nullable Bytes key) {
+    PendingCall(Confirm wanted, @Nullable String twin, long startedAt, long lastEarlierQuery, @Nullable Bytes key) {
         this.wanted = wanted;
-        this.stores = stores;
+        this.twin = twin;
         this.startedAt = startedAt;
         this.lastEarlierQuery = lastEarlierQuery;
         this.key = key;
+        parts.add(new Part(wanted.store()));
     }
 
-    Progress at(Place place) {
-        return places.computeIfAbsent(place, unused -> new Progress());
+    void includeTwinIf(Predicate<String> mayBeWritten) {
+        if (twin != null && mayBeWritten.test(twin)) {
+            parts.add(new Part(twin));
+            twin = null;
+        }
     }
 
     /** Requires peers to apply everything that this member has applied by now. */
     void requireState(StoreRegistry local) {
-        stores.forEach(store -> required.put(store, DotSet.of(local.context(store))));
+        includeTwinIf(local::isWritten);
+        isSpreading = true;
         position = local.confirmablePosition(wanted.store());
-        for (Progress progress : places.values()) {
-            progress.stored = false;
-            progress.answers = 0;
+        for (Part part : parts) {
+            part.required = DotSet.of(local.context(part.store));
+            part.peers.forEach((peer, progress) -> {
+                progress.stored = false;
+                progress.answers = 0;
+            });
         }
     }
 
     /** Continues as a plain read, which only answers to later queries satisfy. */
     void restartAsRead(long lastQuery) {
         lastEarlierQuery = lastQuery;
-        required.clear();
-        places.clear();
+        isSpreading = false;
+        parts.forEach(part -> part.peers.clear());
     }
 
     /** Discards the votes if the census has changed: those of a minority could be a majority of a smaller voter set. */
@@ -100,14 +126,19 @@ final class PendingCall {
         if (wanted.majority() && hash != censusHash) {
             censusHash = hash;
             lastEarlierQuery = lastQuery;
-            places.values().forEach(progress -> progress.recovered = false);
+            parts.forEach(part -> part.peers.forEach((peer, progress) -> progress.recovered = false));
         }
     }
 
-    void answered(Place place, DotSet there, boolean recovered, Time now) {
-        Progress progress = at(place);
-        DotSet needed = required.get(place.store);
-        boolean isNewlyStored = !progress.stored && needed != null && there.containsAll(needed);
+    /** Records an answer, and returns whether the call has yet to catch up with that peer. */
+    boolean answered(Origin peer, Applied answer, DotSet there, boolean recovered, StoreRegistry local, Time now) {
+        Part part = parts.get(answer.store().equals(wanted.store()) ? 0 : parts.size() - 1);
+        if (answer.number() <= lastEarlierQuery || !part.store.equals(answer.store())) {
+            return false;
+        }
+        includeTwinIf(store -> !ordered && !answer.isTwinEmpty());
+        Progress progress = part.at(peer);
+        boolean isNewlyStored = isSpreading && !progress.stored && there.containsAll(part.required);
         // Only the first answer that qualifies counts, or a busy peer could never be caught up with.
         boolean isFirstToQualify = progress.reported == null
                 || (recovered && !progress.recovered)
@@ -115,25 +146,27 @@ final class PendingCall {
         if (isFirstToQualify) {
             progress.reported = there;
             progress.recovered = recovered;
-            progress.caughtUp = false;
+            progress.caughtUp = !ordered && local.hasApplied(part.store, there);
         }
         progress.recovered &= recovered || !isNewlyStored; // a vote for the read is none for the write
         progress.stored |= isNewlyStored;
         progress.answers++;
         progress.answeredAt = now.nanos();
+        isSlotVacant &= answer.knowsOnlyVoters() || !progress.recovered;
+        return !ordered && !progress.caughtUp;
     }
 
     void checkApplied(StoreRegistry local) {
-        places.forEach((place, progress) -> {
+        parts.forEach(part -> part.peers.forEach((peer, progress) -> {
             if (!progress.caughtUp && progress.reported != null) {
-                progress.caughtUp = local.hasApplied(place.store, progress.reported);
+                progress.caughtUp = local.hasApplied(part.store, progress.reported);
             }
-        });
+        }));
     }
 
     /** Returns whether a peer has done all that the call needs of it so far. */
     boolean isSatisfied(Progress progress) {
-        return (ordered || isRead(progress)) && (required.isEmpty() || isStored(progress));
+        return (ordered || isRead(progress)) && (!isSpreading || isStored(progress));
     }
 
     /** A copy at a member without a vote does not count, because majority reads do not ask it. */
@@ -146,16 +179,14 @@ final class PendingCall {
     }
 
     /** Returns the members for which a condition holds in all stores of the call. */
-    Set<Origin> peers(Set<Origin> members, Predicate<Progress> condition) {
-        Set<Origin> peers = new TreeSet<>();
-        places.forEach((place, progress) -> {
-            if (members.contains(place.peer) && condition.test(progress)) {
-                peers.add(place.peer);
+    List<Origin> peers(Set<Origin> members, Predicate<Progress> condition) {
+        List<Origin> peers = new ArrayList<>();
+        parts.get(0).peers.forEach((peer, progress) -> {
+            boolean holdsInTwin = parts.size() == 1 || condition.test(parts.get(1).at(peer));
+            if (holdsInTwin && condition.test(progress) && members.contains(peer)) {
+                peers.add(peer);
             }
         });
-        for (String store : stores) {
-            peers.removeIf(peer -> !condition.test(at(new Place(peer, store))));
-        }
         return peers;
     }
 }

@@ -2,6 +2,7 @@ package dev.grapevine.protocol.stores.quorum;
 
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
@@ -51,6 +52,13 @@ public final class QuorumCore {
     private final ConfirmationCoordinator confirmations;
     private Effect.AbsenceChanged absence = Effect.AbsenceChanged.NONE;
     private long voteWaitFrom;
+    private boolean needsTick;
+
+    /** The version of the census that the latest tick has seen. */
+    private long evaluated;
+
+    /** Whether that tick found nothing to do until the census changes or ages. */
+    private boolean isSettled;
 
     public QuorumCore(Origin self, ClusterView cluster, AntiEntropyCore stores, Node node, Time now) {
         this.stores = stores;
@@ -83,11 +91,13 @@ public final class QuorumCore {
     public void dataArrived() {
         if (!voters.isReady()) {
             voters.ready();
+            confirmations.checkSoon();
         }
     }
 
     public void linkUp(Origin peer) {
         voters.linked(peer);
+        confirmations.checkSoon();
     }
 
     public void linkDown(Origin peer) {
@@ -99,10 +109,26 @@ public final class QuorumCore {
     public void memberChanged(Origin member, MemberStatus status, Time now, Effects out) {
         census.memberChanged(member, status, now);
         stores.memberChanged(member, status, now);
+        needsTick = true;
         boolean mayChangeAbsence = !status.isPresent() || absence.voters() > 0;
         if (mayChangeAbsence) {
             reportAbsence(out);
         }
+    }
+
+    /** Follows a frame that the stores have handled. An inventory can change any store, and this member's vote. */
+    public void received(AntiEntropyFrame frame, Time now, Effects out) {
+        if (frame instanceof AntiEntropyFrame.Inventory
+                || (frame.store().equals(StoreReader.CENSUS) && census.version() != evaluated)) {
+            needsTick = true;
+            confirmations.check(now, out);
+        } else {
+            confirmations.check(frame.store(), now, out);
+        }
+    }
+
+    public long untilTick(Time now) {
+        return needsTick ? 0 : confirmations.untilTick(now);
     }
 
     /** Tells the stores, ahead of their tick, which expired values an absent member may have renewed. */
@@ -112,18 +138,30 @@ public final class QuorumCore {
 
     /** Advances this member's vote, and maintains the census. */
     public void tick(Time now, Effects out) {
+        needsTick = false;
+        census.voters(); // notes their number between syncs
+        if (isSettled && census.version() == evaluated && !censusWriter.isAging(now) && !node.awaitsStoredState()) {
+            assert censusWriter.isSettled() && currentAbsence().equals(absence) : "the census has work";
+            voteWaitFrom = now.nanos();
+            return;
+        }
+        evaluated = census.version();
         List<Input.Write> writes = censusWriter.tick(now);
         int peers = Math.max(voters.neededPeers(), censusWriter.isRetiring() ? voters.majority() : 0);
         voteWaitFrom = peers == 0 ? now.nanos() : voteWaitFrom;
         stores.linkDemand().add(peers, (now.nanos() - voteWaitFrom) / VOTE_PATIENCE);
         write(writes, now, out);
         reportAbsence(out);
+        confirmations.checkSoon();
+        isSettled = writes.isEmpty() && censusWriter.isSettled() && !node.awaitsStoredState();
     }
 
     /** Records this member's leave in the census. */
     public void leave(Time now, Effects out) {
         links.forEach(voters::linked);
         voters.leave();
+        isSettled = false;
+        needsTick = true;
         write(censusWriter.leave(now), now, out);
     }
 
@@ -153,16 +191,21 @@ public final class QuorumCore {
     private void write(List<Input.Write> writes, Time now, Effects out) {
         if (!writes.isEmpty()) {
             node.apply(StoreReader.CENSUS, writes, now);
+            needsTick |= census.version() != evaluated;
             stores.inventories().rescan(now, out);
             confirmations.check(now, out);
         }
     }
 
-    private void reportAbsence(Effects out) {
-        Effect.AbsenceChanged current = new Effect.AbsenceChanged(
+    private Effect.AbsenceChanged currentAbsence() {
+        return new Effect.AbsenceChanged(
                 voters.opposingMembers(),
                 census.mayBeStale(),
                 node.awaitsStoredState() ? voters.unaccountedMembers() : 0);
+    }
+
+    private void reportAbsence(Effects out) {
+        Effect.AbsenceChanged current = currentAbsence();
         if (!current.equals(absence)) {
             absence = current;
             out.add(current);

@@ -2,9 +2,9 @@ package dev.grapevine.protocol.stores.quorum;
 
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
 import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.Time;
-import dev.grapevine.protocol.stores.quorum.PendingCall.Place;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -32,16 +32,17 @@ final class ResponsivePeers {
     }
 
     /** Records that a peer has not applied some operations in time. */
-    void missed(Place place, DotSet required, Time now) {
+    void missed(Origin peer, String store, DotSet required, Time now) {
         misses.values().removeIf(miss -> now.nanos() - miss.at >= SKIP_NANOS); // some never had a link
-        misses.put(place.peer(), new Miss(place.store(), required, now.nanos()));
+        misses.put(peer, new Miss(store, required, now.nanos()));
     }
 
     /** Records the operations that a peer has reported without delay. */
-    void answeredPromptly(Place place, DotSet there) {
-        misses.computeIfPresent(
-                place.peer(),
-                (peer, miss) -> miss.store.equals(place.store()) && there.containsAll(miss.required) ? null : miss);
+    void answeredPromptly(Origin peer, Applied answer) {
+        Miss miss = misses.get(peer);
+        if (miss != null && miss.store.equals(answer.store()) && DotSet.of(answer.context()).containsAll(miss.required)) {
+            misses.remove(peer);
+        }
     }
 
     void linkDown(Origin peer) {

@@ -282,7 +282,7 @@ final class VoterTracker implements Voters {
     }
 
     private boolean isWaiting() {
-        return isRecovered() ? acknowledgedRetirement() != retirement : isReady();
+        return isRecovered() ? retirement != 0 && acknowledgedRetirement() != retirement : isReady();
     }
 
     @Override

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 class ConfirmationCoordinatorTest {
 
     private static final Set<Origin> MEMBERS = Set.of(SELF, PEER, THIRD);
+    private static final String TWIN = TypedValue.twin(STORE);
     private static final long LIMIT = Duration.ofSeconds(5).toNanos();
 
     private final Fixture at = new Fixture(AntiEntropySettings.DEFAULT);
@@ -120,5 +121,71 @@ class ConfirmationCoordinatorTest {
         at.core.quorum.confirmations().check(at.now, effects::add);
         assertThat(effects).contains(new Confirmed(1, Confirmed.Verdict.LATE, Set.of(THIRD), 3));
         assertThat(at.entries()).containsExactly("k=v");
+    }
+
+    private List<Effect> answerWithEmptyTwin(List<Effect.Send> questions, Origin from) {
+        List<Effect> effects = new ArrayList<>();
+        Applied answer = new Applied(STORE, number(questions, from), CausalContext.EMPTY, false, false, true);
+        at.core.quorum.confirmations().answered(from, answer, at.now, effects::add);
+        return effects;
+    }
+
+    private static List<String> queried(List<? extends Effect> effects) {
+        return Fixture.sent(List.copyOf(effects), AppliedQuery.class).stream()
+                .map(AppliedQuery::store)
+                .toList();
+    }
+
+    @Test
+    void aTwinThatIsEmptyEverywhereIsNotQueried() {
+        List<Effect.Send> questions = ask(1, What.CAUGHT_UP);
+
+        assertThat(queried(questions)).containsExactly(STORE, STORE);
+        assertThat(answerWithEmptyTwin(questions, PEER)).isEmpty();
+        assertThat(answerWithEmptyTwin(questions, THIRD))
+                .containsExactly(new Confirmed(1, Confirmed.Verdict.DONE, Set.of(PEER, THIRD), 3));
+    }
+
+    @Test
+    void aTwinThatAnAnswerDoesNotRuleOutIsReadToo() {
+        List<Effect.Send> questions = ask(1, What.CAUGHT_UP);
+        answerWithEmptyTwin(questions, PEER);
+
+        List<Effect> effects = answer(THIRD, STORE, number(questions, THIRD), CausalContext.EMPTY);
+
+        assertThat(effects).noneMatch(Confirmed.class::isInstance);
+        assertThat(queried(effects)).containsExactly(TWIN, TWIN);
+    }
+
+    @Test
+    void aTwinThatIsWrittenDuringTheFirstPhaseIsReportedAndMustReachThePeers() {
+        List<Effect.Send> questions = ask(1, What.CONVERGED);
+        answerWithEmptyTwin(questions, PEER);
+        TypedValue value = new TypedValue(6, true, TypedValue.FOR_EVER, Fixture.bytes("v"));
+        at.core.write(TWIN, Fixture.bytes("k"), value.toBytes(), at.now, effect -> {});
+
+        assertThat(queried(answerWithEmptyTwin(questions, THIRD))).containsExactly(STORE, STORE, TWIN, TWIN);
+        assertThat(Fixture.sent(at.receive(PEER, new AppliedQuery(STORE, 1, null)), Applied.class))
+                .extracting(Applied::isTwinEmpty)
+                .containsExactly(false);
+    }
+
+    @Test
+    void aCallNeedsNoTickUntilItsQueriesAreOverdueOrALinkChanges() {
+        ConfirmationCoordinator calls = at.core.quorum.confirmations();
+        assertThat(calls.untilTick(at.now)).isEqualTo(Long.MAX_VALUE);
+        ask(1, What.CAUGHT_UP);
+        assertThat(calls.untilTick(at.now)).isEqualTo(200_000_000L);
+        at.linkDown(THIRD);
+        assertThat(calls.untilTick(at.now)).isZero();
+        List<Effect> effects = new ArrayList<>();
+        calls.check(at.now, effects::add);
+        assertThat(calls.untilTick(at.now)).isEqualTo(200_000_000L);
+
+        at.pass(Duration.ofMillis(200));
+        calls.check("other", at.now, effects::add);
+        assertThat(effects).isEmpty();
+        calls.check(at.now, effects::add);
+        assertThat(queried(effects)).containsExactly(STORE);
     }
 }
