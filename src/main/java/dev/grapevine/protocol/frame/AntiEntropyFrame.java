@@ -143,7 +143,7 @@ public sealed interface AntiEntropyFrame extends Frame
             implements AntiEntropyFrame {
 
         /** The maximum number of the sender's stores in the range, which bounds a step and the cost of a mismatch. */
-        public static final int MAX_STORES = 128;
+        public static final int MAX_STORES = 256;
 
         @Override
         public int size() {

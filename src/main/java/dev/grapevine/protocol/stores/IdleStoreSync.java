@@ -88,8 +88,8 @@ final class IdleStoreSync {
 
     void receive(Origin from, IdleSummary summary, Time now, Effects out) {
         Set<String> except = new HashSet<>(summary.except());
-        // The surplus leaves room for stores that the sender does not have open.
-        List<Store> covered = stores.from(summary.store(), 2 * IdleSummary.MAX_STORES);
+        // If this member has more stores in the range than a page, its own rounds bring them to the sender.
+        List<Store> covered = stores.from(summary.store(), IdleSummary.MAX_STORES);
         covered.removeIf(store -> store.name().compareTo(summary.last()) > 0
                 || except.contains(store.name())
                 || store.replica().map().entries().size() == 0);

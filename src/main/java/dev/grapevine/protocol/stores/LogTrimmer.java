@@ -89,9 +89,9 @@ final class LogTrimmer {
         }
     }
 
-    /** Returns the nanoseconds until the next trim or request. A small log is checked again, as others may have grown. */
+    /** Returns the nanoseconds until the next trim or request. An old log is rechecked with backoff, as others may grow. */
     long untilDue(long unchangedNanos, Time now) {
-        long untilOld = RETENTION_NANOS - unchangedNanos % RETENTION_NANOS;
+        long untilOld = unchangedNanos < RETENTION_NANOS ? RETENTION_NANOS - unchangedNanos : unchangedNanos;
         if (mark == null) {
             return log.bytes() == 0 ? StoreAgenda.FAR_NANOS : untilOld;
         }

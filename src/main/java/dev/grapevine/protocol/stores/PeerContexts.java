@@ -21,7 +21,7 @@ final class PeerContexts {
     static final int MAX_PEERS = 16;
 
     /** Least recent report first. */
-    private final Map<Origin, CausalContext> heard = new LinkedHashMap<>();
+    private final Map<Origin, CausalContext> heard = new LinkedHashMap<>(4, 0.75f, true);
 
     /**
      * Records a peer's report.
@@ -32,13 +32,13 @@ final class PeerContexts {
     @SuppressWarnings("ReferenceEquality") // an idle store reports the same instance in every round
     boolean heard(Origin peer, CausalContext context, DotSet operations) {
         CausalContext before = heard.get(peer);
+        if (before == context) {
+            return true;
+        }
         if (before != null && !before.equals(context) && !operations.containsAll(DotSet.of(before))) {
             return false;
         }
-        heard.remove(peer);
-        if (before != context) {
-            heard.replaceAll((other, reported) -> reported.equals(context) ? context : reported);
-        }
+        heard.replaceAll((other, reported) -> reported.equals(context) ? context : reported);
         heard.put(peer, context);
         if (heard.size() > MAX_PEERS) {
             heard.remove(heard.keySet().iterator().next());

@@ -28,7 +28,7 @@ public final class ComparisonView {
     private record MapAndPeer(String map, Origin peer) {}
 
     private final Sinks.Many<Comparison> sink = Sinks.many().multicast().directBestEffort();
-    private final Map<MapAndPeer, Comparison> latest = new LinkedHashMap<>();
+    private final Map<MapAndPeer, Comparison> latest = new LinkedHashMap<>(16, 0.75f, true);
 
     /** Records and publishes a comparison. Called on the event loop. */
     public Comparison compared(Effect.Compared compared) {
@@ -41,9 +41,7 @@ public final class ComparisonView {
                 at(compared.differsSince()),
                 at(compared.equalAt()));
         synchronized (latest) {
-            MapAndPeer key = new MapAndPeer(comparison.map(), comparison.peer());
-            latest.remove(key);
-            latest.put(key, comparison);
+            latest.put(new MapAndPeer(comparison.map(), comparison.peer()), comparison);
             if (latest.size() > MAX_LATEST) {
                 latest.remove(latest.keySet().iterator().next());
             }
