@@ -14,7 +14,8 @@ import java.util.Map;
  *
  * <p>Run: {@code mvn -Pbench -Dbench.main=dev.grapevine.bench.CallBenchmark}, or {@code CallPeersBenchmark} with
  * {@code -Pbench,peers}. The default arguments are {@code --parts requests,jobs,memory --warmups 15 --rounds 9 --millis
- * 1000 --jobs 10000000}. {@code --options} adds options for the members' JVMs, separated by spaces, and
+ * 1000 --jobs 10000000}. {@code --baseline} names another build of Grapevine to take turns with.
+ * {@code --options} adds options for the members' JVMs, separated by spaces, and
  * {@code --record} names a file for the {@link Recording}.
  */
 public final class CallBenchmark {
@@ -61,9 +62,7 @@ public final class CallBenchmark {
     void compare(Map<String, Class<?>> kinds, CallLoad... loads) throws IOException, InterruptedException {
         Map<String, CallCluster> clusters = new LinkedHashMap<>();
         try {
-            for (String kind : kinds.keySet()) {
-                clusters.put(kind, start(kind, kinds.get(kind)));
-            }
+            for (var kind : Host.andBaseline(kinds, arguments).entrySet()) { clusters.put(kind.getKey(), start(kind.getKey(), kind.getValue())); }
             for (CallLoad load : loads) {
                 print(load, rounds(load, clusters));
             }
@@ -135,8 +134,7 @@ public final class CallBenchmark {
     }
 
     CallCluster start(String kind, Class<?> member) throws IOException {
-        List<String> options = new ArrayList<>(arguments.options());
-        options.addAll(List.of(("-Xms512m -Xmx512m " + arguments.text("options", "")).split(" +")));
+        List<String> options = Host.options(kind, arguments);
         return new CallCluster(kind, member, options);
     }
 }

@@ -56,7 +56,11 @@ class GrapevineFanout implements Fanout {
         topic.messages().subscribe(message -> receiver.accept(message.value()), Throwable::printStackTrace);
     }
 
-    Topic<Bytes> topic() {
+    Grapevine firstNode() {
+return nodes.get(0);
+}
+
+Topic<Bytes> topic() {
         return topic;
     }
 

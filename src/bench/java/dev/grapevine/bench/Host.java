@@ -1,5 +1,9 @@
 package dev.grapevine.bench;
 
+import java.util.Map;
+import java.util.LinkedHashMap;
+
+
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -20,7 +24,9 @@ final class Host implements AutoCloseable {
     /** What begins each line for the benchmark: systems write to standard output too. */
     private static final String ANSWER = "@ ";
 
-    private final Process process;
+private static final String BASELINE = "Baseline";
+
+private final Process process;
 
     Host(List<String> options, Class<?> main, String... args) throws IOException {
         List<String> command = new ArrayList<>();
@@ -45,6 +51,20 @@ final class Host implements AutoCloseable {
         String path = classes + File.pathSeparator + System.getProperty("java.class.path");
         return Stream.concat(options.stream(), Stream.of("-cp", path)).toList();
     }
+
+/** Returns the systems, and with {@code --baseline} the first of them once more, to run on that build. */
+static <T> Map<String, T> andBaseline(Map<String, T> kinds, Arguments arguments) {
+Map<String, T> all = new LinkedHashMap<>(kinds);
+if (!arguments.text("baseline", "").isEmpty()) { all.put(BASELINE, kinds.values().iterator().next()); }
+return all;
+}
+
+/** Returns the JVM options for one of the systems of {@link #andBaseline}. */
+static List<String> options(String kind, Arguments arguments) {
+List<String> options = new ArrayList<>(arguments.options());
+options.addAll(List.of(("-Xms512m -Xmx512m " + arguments.text("options", "")).split(" +")));
+return kind.equals(BASELINE) ? withBaseline(options, arguments.text("baseline", "")) : options;
+}
 
     /** Gives a command and waits for the answer. */
     String ask(String command) throws IOException {

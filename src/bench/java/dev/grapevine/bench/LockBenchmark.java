@@ -18,7 +18,8 @@ import java.util.stream.Collectors;
  *
  * <p>Run: {@code mvn -Pbench -Dbench.main=dev.grapevine.bench.LockBenchmark}, or {@code LockPeersBenchmark} with {@code
  * -Pbench,peers}. The default arguments are {@code --parts uncontended,contended,held --rule majority --warmups 25
- * --rounds 7 --millis 1000 --locks 5000,16384 --seconds 32}. {@code --options} adds options for the members' JVMs,
+ * --rounds 7 --millis 1000 --locks 5000,16384 --seconds 32}. {@code --baseline} names another build of Grapevine to take turns with.
+ * {@code --options} adds options for the members' JVMs,
  * separated by spaces.
  *
  * <p>Without contention, one caller takes and releases one lock at a time, each with a new name. With contention, the
@@ -66,10 +67,11 @@ public final class LockBenchmark {
     }
 
     void run() throws IOException, InterruptedException {
-        Path shared = Files.write(Files.createTempFile("holders", null), new byte[Integer.BYTES]);
+kinds.putAll(Host.andBaseline(kinds, arguments));
+Path shared = Files.write(Files.createTempFile("holders", null), new byte[Integer.BYTES]);
         try {
             for (String kind : kinds.keySet()) {
-                clusters.put(kind, start(kinds.get(kind), shared));
+                clusters.put(kind, start(kind, kinds.get(kind), shared));
             }
             for (String part :
                     arguments.text("parts", "uncontended,contended,held").split(",")) {
@@ -88,9 +90,8 @@ public final class LockBenchmark {
         }
     }
 
-    private List<Host> start(Class<?> member, Path shared) throws IOException {
-        List<String> options = new ArrayList<>(arguments.options());
-        options.addAll(List.of(("-Xms512m -Xmx512m " + arguments.text("options", "")).split(" +")));
+    private List<Host> start(String kind, Class<?> member, Path shared) throws IOException {
+        List<String> options = Host.options(kind, arguments);
         String ports = FanoutCluster.freePorts(MEMBERS);
         List<Host> hosts = new ArrayList<>();
         for (int i = 0; i < MEMBERS; i++) {
