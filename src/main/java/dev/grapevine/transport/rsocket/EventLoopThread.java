@@ -32,13 +32,20 @@ final class EventLoopThread {
 
     EventLoopThread(String name, boolean daemon) {
         ThreadFactory threads = task -> new LoopThread(task, name, daemon);
-        group = new MultiThreadIoEventLoopGroup(1, threads, NioIoHandler.newFactory()) {
-            @Override
-            protected IoEventLoop newChild(Executor executor, IoHandlerFactory handlers, Object... unused) {
-                return new SingleThreadIoEventLoop(
-                        this, executor, handlers, Integer.MAX_VALUE, RejectedExecutionHandlers.reject(), TASKS_MILLIS);
-            }
-        };
+        group =
+                new MultiThreadIoEventLoopGroup(
+                        1, threads, TimeoutRoundingIoHandler.factory(NioIoHandler.newFactory())) {
+                    @Override
+                    protected IoEventLoop newChild(Executor executor, IoHandlerFactory handlers, Object... unused) {
+                        return new SingleThreadIoEventLoop(
+                                this,
+                                executor,
+                                handlers,
+                                Integer.MAX_VALUE,
+                                RejectedExecutionHandlers.reject(),
+                                TASKS_MILLIS);
+                    }
+                };
     }
 
     EventLoopGroup group() {

@@ -12,16 +12,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Netty must round its select timeout up. Early 4.2 releases polled for the last half millisecond instead. */
-class SelectTimeoutTest {
+/** How an event loop waits for its timers. */
+class TimeoutRoundingIoHandlerTest {
 
     private static final int TIMERS = 30;
     private static final long WAIT_NANOS = TimeUnit.MICROSECONDS.toNanos(3_400);
 
     private final AtomicLong turns = new AtomicLong();
     private final IoHandlerFactory nio = NioIoHandler.newFactory();
-    private final MultiThreadIoEventLoopGroup group =
-            new MultiThreadIoEventLoopGroup(1, executor -> new Counted(nio.newHandler(executor), turns));
+    private final MultiThreadIoEventLoopGroup group = new MultiThreadIoEventLoopGroup(
+            1, TimeoutRoundingIoHandler.factory(executor -> new Counted(nio.newHandler(executor), turns)));
 
     @AfterEach
     void stop() {
