@@ -1,5 +1,9 @@
 package dev.grapevine.runtime.call;
 
+import java.util.List;
+import java.util.ArrayList;
+
+
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.calls.CallCore;
@@ -137,8 +141,12 @@ public final class LocalHandlers {
             lastBeforeStop = execute.execution();
         }
         if (registration.limiter.admit(invocation)) {
-            registration.dispatcher.add(invocation);
-            gateway.afterStep(isOwnJob ? registration.flushLater : registration.flush);
+            if (isOwnJob) {
+registration.ownJobs.add(invocation);
+gateway.afterStep(registration.flushLater);
+} else {
+registration.run(invocation);
+}
         }
     }
 
@@ -223,6 +231,9 @@ public final class LocalHandlers {
         private final Runnable flush = dispatcher::flush;
         private final Runnable flushLater = this::flushAfterTurn;
 
+/** Kept from the dispatcher, whose running threads would take them before the turn's frames have left. */
+private final List<Runnable> ownJobs = new ArrayList<>();
+
         private Registration(
                 CallName name,
                 int concurrency,
@@ -239,7 +250,13 @@ public final class LocalHandlers {
 
         /** Yields twice: to the pending turn, and to the socket writes which that schedules. */
         private void flushAfterTurn() {
-            gateway.schedule(() -> gateway.schedule(flush, Duration.ZERO), Duration.ZERO);
+            List<Runnable> jobs = List.copyOf(ownJobs);
+ownJobs.clear();
+Runnable start = () -> {
+jobs.forEach(dispatcher::add);
+dispatcher.flush();
+};
+gateway.schedule(() -> gateway.schedule(start, Duration.ZERO), Duration.ZERO);
         }
 
         /** Runs a task on a thread of this handler, after the current step. */
