@@ -45,7 +45,7 @@ class SuspectedJobsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4})
+    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
     void anOwnerWithoutAWorkerLeavesNoSuspectsWhenItsReplacementIsLostToo(long seed) {
         JobCluster jobs = new JobCluster(2, builder -> builder.seed(seed));
         jobs.queue(1);

@@ -99,7 +99,7 @@ final class JobAdopter {
             }
             long rank = rank(owner.origin);
             for (JobLane lane : List.copyOf(owner.lanes.values())) {
-                long wait = untilAdoption(lane, rank, context.isMinority(), isLast);
+                long wait = untilAdoption(lane, rank + (defersToWitness(lane) ? 1 : 0), context.isMinority(), isLast);
                 if (wait > 0) {
                     next = Math.min(next, wait);
                 } else if (budget > 0) {
@@ -138,6 +138,15 @@ final class JobAdopter {
     private static boolean isShareable(JobLane lane, List<Origin> takers) {
         return lane.key.group() != JobLane.RUNNING && !lane.hasSuspects() && takers.contains(lane.owner.origin);
     }
+
+/** A newcomer must suspect all jobs of a lost owner, whereas a member from their time knows the owner's workers. */
+private boolean defersToWitness(JobLane lane) {
+JobOwner owner = lane.owner;
+boolean isStranger = owner.releasedAt == null && !formerPeers.containsKey(owner.origin)
+ && Objects.requireNonNull(owner.absentSince).nanos() - startedAt < RANK_NANOS;
+return isStranger && !lane.due.isEmpty()
+ && index.members().stream().anyMatch(member -> member.epoch() < Math.min(index.self.epoch(), lane.due.last().time));
+}
 
     private long rank(Origin owner) {
         long mine = score(owner, index.self);
