@@ -52,10 +52,12 @@ public final class IdlePeersBenchmark {
             Map<String, Long> before = new LinkedHashMap<>();
             clusters.forEach((name, cluster) -> before.put(name, cluster.processorNanos()));
             Thread.sleep(seconds * 1000L);
-            clusters.forEach((name, cluster) ->
-                    recording.add(FIGURE, name, List.of((cluster.processorNanos() - before.get(name)) / 1e6 / seconds)));
+            clusters.forEach((name, cluster) -> recording.add(
+                    FIGURE, name, List.of((cluster.processorNanos() - before.get(name)) / 1e6 / seconds)));
         }
-        clusters.keySet().forEach(name -> System.out.printf("%s: %s %s%n", name, recording.rounds(FIGURE, name).cell(1), FIGURE));
+        clusters.keySet()
+                .forEach(name -> System.out.printf(
+                        "%s: %s %s%n", name, recording.rounds(FIGURE, name).cell(1), FIGURE));
         recording.write(arguments);
     }
 

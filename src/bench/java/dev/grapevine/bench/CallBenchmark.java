@@ -62,7 +62,9 @@ public final class CallBenchmark {
     void compare(Map<String, Class<?>> kinds, CallLoad... loads) throws IOException, InterruptedException {
         Map<String, CallCluster> clusters = new LinkedHashMap<>();
         try {
-            for (var kind : Host.andBaseline(kinds, arguments).entrySet()) { clusters.put(kind.getKey(), start(kind.getKey(), kind.getValue())); }
+            for (var kind : Host.andBaseline(kinds, arguments).entrySet()) {
+                clusters.put(kind.getKey(), start(kind.getKey(), kind.getValue()));
+            }
             for (CallLoad load : loads) {
                 print(load, rounds(load, clusters));
             }

@@ -57,10 +57,10 @@ class GrapevineFanout implements Fanout {
     }
 
     Grapevine firstNode() {
-return nodes.get(0);
-}
+        return nodes.get(0);
+    }
 
-Topic<Bytes> topic() {
+    Topic<Bytes> topic() {
         return topic;
     }
 

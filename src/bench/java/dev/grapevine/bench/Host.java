@@ -1,9 +1,5 @@
 package dev.grapevine.bench;
 
-import java.util.Map;
-import java.util.LinkedHashMap;
-
-
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -14,7 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -24,9 +22,9 @@ final class Host implements AutoCloseable {
     /** What begins each line for the benchmark: systems write to standard output too. */
     private static final String ANSWER = "@ ";
 
-private static final String BASELINE = "Baseline";
+    private static final String BASELINE = "Baseline";
 
-private final Process process;
+    private final Process process;
 
     Host(List<String> options, Class<?> main, String... args) throws IOException {
         List<String> command = new ArrayList<>();
@@ -52,19 +50,21 @@ private final Process process;
         return Stream.concat(options.stream(), Stream.of("-cp", path)).toList();
     }
 
-/** Returns the systems, and with {@code --baseline} the first of them once more, to run on that build. */
-static <T> Map<String, T> andBaseline(Map<String, T> kinds, Arguments arguments) {
-Map<String, T> all = new LinkedHashMap<>(kinds);
-if (!arguments.text("baseline", "").isEmpty()) { all.put(BASELINE, kinds.values().iterator().next()); }
-return all;
-}
+    /** Returns the systems, and with {@code --baseline} the first of them once more, to run on that build. */
+    static <T> Map<String, T> andBaseline(Map<String, T> kinds, Arguments arguments) {
+        Map<String, T> all = new LinkedHashMap<>(kinds);
+        if (!arguments.text("baseline", "").isEmpty()) {
+            all.put(BASELINE, kinds.values().iterator().next());
+        }
+        return all;
+    }
 
-/** Returns the JVM options for one of the systems of {@link #andBaseline}. */
-static List<String> options(String kind, Arguments arguments) {
-List<String> options = new ArrayList<>(arguments.options());
-options.addAll(List.of(("-Xms512m -Xmx512m " + arguments.text("options", "")).split(" +")));
-return kind.equals(BASELINE) ? withBaseline(options, arguments.text("baseline", "")) : options;
-}
+    /** Returns the JVM options for one of the systems of {@link #andBaseline}. */
+    static List<String> options(String kind, Arguments arguments) {
+        List<String> options = new ArrayList<>(arguments.options());
+        options.addAll(List.of(("-Xms512m -Xmx512m " + arguments.text("options", "")).split(" +")));
+        return kind.equals(BASELINE) ? withBaseline(options, arguments.text("baseline", "")) : options;
+    }
 
     /** Gives a command and waits for the answer. */
     String ask(String command) throws IOException {

@@ -67,8 +67,8 @@ public final class LockBenchmark {
     }
 
     void run() throws IOException, InterruptedException {
-kinds.putAll(Host.andBaseline(kinds, arguments));
-Path shared = Files.write(Files.createTempFile("holders", null), new byte[Integer.BYTES]);
+        kinds.putAll(Host.andBaseline(kinds, arguments));
+        Path shared = Files.write(Files.createTempFile("holders", null), new byte[Integer.BYTES]);
         try {
             for (String kind : kinds.keySet()) {
                 clusters.put(kind, start(kind, kinds.get(kind), shared));

@@ -35,11 +35,11 @@ public final class SingleMessageBenchmark {
         List<String> options = new ArrayList<>(List.of("-Xms512m", "-Xmx1g"));
         options.addAll(FanoutBenchmark.OPENED);
         options.addAll(arguments.options());
-try {
-for (int i = 0; i < arguments.number("starts", 1); i++) {
-clusters.values().forEach(FanoutCluster::close);
-startAll(kinds, options);
-}
+        try {
+            for (int i = 0; i < arguments.number("starts", 1); i++) {
+                clusters.values().forEach(FanoutCluster::close);
+                startAll(kinds, options);
+            }
             for (int batch = 0; batch < arguments.number("warmups", 8); batch++) {
                 for (FanoutCluster cluster : clusters.values()) {
                     var unused = latencies(cluster, 8_000, 2_000);
@@ -56,22 +56,22 @@ startAll(kinds, options);
         report();
     }
 
-private void startAll(Map<String, String> kinds, List<String> options) throws IOException {
-            for (String build : arguments.text("baseline", "").split(",", -1)) {
-                if (!build.isEmpty()) {
-                    start(build, GrapevineFanout.class.getName(), Host.withBaseline(options, build));
-                }
+    private void startAll(Map<String, String> kinds, List<String> options) throws IOException {
+        for (String build : arguments.text("baseline", "").split(",", -1)) {
+            if (!build.isEmpty()) {
+                start(build, GrapevineFanout.class.getName(), Host.withBaseline(options, build));
             }
-            for (String name : arguments.text("kinds", "Grapevine").split(",", -1)) {
-                String kind = kinds.get(name);
-                if (kind == null) {
-                    throw new IllegalArgumentException(name + " is not one of " + kinds.keySet());
-                }
-                start(name, kind, options);
+        }
+        for (String name : arguments.text("kinds", "Grapevine").split(",", -1)) {
+            String kind = kinds.get(name);
+            if (kind == null) {
+                throw new IllegalArgumentException(name + " is not one of " + kinds.keySet());
             }
-}
+            start(name, kind, options);
+        }
+    }
 
-private void start(String name, String kind, List<String> options) throws IOException {
+    private void start(String name, String kind, List<String> options) throws IOException {
         String arrangement = arguments.text("arrangement", "8");
         int members = Integer.parseInt(arrangement.replace("p", ""));
         FanoutCluster cluster = new FanoutCluster(kind, members, arrangement.endsWith("p"), options);

@@ -31,7 +31,10 @@ public record VersionVector(SortedMap<Origin, Long> counters) {
     public static VersionVector of(Map<Origin, Long> counters) {
         return counters.isEmpty()
                 ? EMPTY
-                : new VersionVector(counters instanceof SortedMap<Origin, Long> sorted && sorted.comparator() == null ? sorted : new TreeMap<>(counters));
+                : new VersionVector(
+                        counters instanceof SortedMap<Origin, Long> sorted && sorted.comparator() == null
+                                ? sorted
+                                : new TreeMap<>(counters));
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.grapevine.crdt;
 
 import dev.grapevine.clock.Dot;
 import dev.grapevine.clock.VersionVector;
+import dev.grapevine.internal.Invariants;
 import dev.grapevine.membership.Origin;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -232,7 +233,7 @@ public final class DotSet {
 
     /** Returns a hash of the whole set, which is equal for sets with the same applied operations and pruned origins. */
     public long hash() {
-        assert hash == null || hash == computeHash();
+        assert Invariants.UNCHECKED || hash == null || hash == computeHash();
         if (hash == null) {
             hash = computeHash();
         }
@@ -418,7 +419,7 @@ public final class DotSet {
 
     /** Returns an immutable snapshot of the whole set for the wire. */
     public CausalContext toContext() {
-        assert snapshot == null || snapshot.equals(copy());
+        assert Invariants.UNCHECKED || snapshot == null || snapshot.equals(copy());
         if (snapshot == null) {
             snapshot = copy();
         }

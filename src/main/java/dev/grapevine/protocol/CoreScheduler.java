@@ -1,14 +1,11 @@
 package dev.grapevine.protocol;
 
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.Time;
-
-import dev.grapevine.membership.Origin;
-
-
-import dev.grapevine.membership.Member;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -88,7 +85,8 @@ final class CoreScheduler {
     private void settleMembership(Input input, Time now) {
         cores.departure.advance(input, now, out);
         cores.joins.settle();
-        cores.health.settle(cores.swim.healthScore(), Math.max(0, cores.peers.present().size() - 1), now, out);
+        cores.health.settle(
+                cores.swim.healthScore(), Math.max(0, cores.peers.present().size() - 1), now, out);
         cores.swim.watchNeighbours(cores.overlay.isPartial());
         areCoupled = isJoining()
                 || !cores.lifecycle.hasReached(Phase.JOINED)

@@ -30,7 +30,7 @@ final class Cores {
     final NodeClusterView cluster = new NodeClusterView(this);
     final PeerView peers;
     final StepEffects step;
-final CoreScheduler scheduler;
+    final CoreScheduler scheduler;
 
     /** Receives the effects of all cores but SWIM. */
     final Effects out = this::emit;
@@ -62,7 +62,7 @@ final CoreScheduler scheduler;
 
     Cores(Member member, NodeSettings settings, RandomGenerator random, Time start) {
         self = member.origin();
-scheduler = new CoreScheduler(this, settings.tickInterval().toNanos(), start);
+        scheduler = new CoreScheduler(this, settings.tickInterval().toNanos(), start);
         joins = new JoinBatch(settings.joinQuiet());
         step = new StepEffects(joins, conduct, health, this::route, start);
         swim = new SwimCore(member, settings.membership(), joins::isHolding, random, start);
@@ -125,7 +125,7 @@ scheduler = new CoreScheduler(this, settings.tickInterval().toNanos(), start);
         } else if (effect instanceof Effect.MemberMissed missed) {
             if (!cluster.isInInitialSync()) { // otherwise a slow clock would make recent history look missed
                 scheduler.topics.touch();
-topics.memberMissed(missed.member(), now, out);
+                topics.memberMissed(missed.member(), now, out);
             }
         } else if (effect instanceof Effect.LeaveConfirmed) {
             departure.confirmed();

@@ -183,7 +183,7 @@ final class PeerCoordinator implements RelayRouter.Listener {
     void statusChanged(Effect.MemberChanged changed, Time now) {
         Origin origin = changed.member().origin();
         cores.scheduler.touchAll();
-cores.topics.resize(peers.present().size());
+        cores.topics.resize(peers.present().size());
         cores.topics.memberChanged(changed.member(), changed.status(), now, out);
         boolean isGone = !changed.status().isPresent() && !peers.isLinked(origin) && !cores.relays.isDeparting(origin);
         if (isGone) {

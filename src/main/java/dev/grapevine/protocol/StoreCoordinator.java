@@ -10,7 +10,6 @@ import dev.grapevine.protocol.stores.AntiEntropyCore;
 import dev.grapevine.protocol.stores.Voters;
 import dev.grapevine.protocol.stores.quorum.QuorumCore;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Passes writes, frames and ticks between the stores, the quorum, readiness and the rumors. */
 final class StoreCoordinator implements AntiEntropyCore.Listener, QuorumCore.Node {

@@ -125,7 +125,8 @@ class DotMapTest {
             DotMap replica = replicas.get(at);
             int what = random.nextInt(10);
             if (what == 0) {
-                DotMaps.join(replica, replicas.get(random.nextInt(replicas.size())).snapshot());
+                DotMaps.join(
+                        replica, replicas.get(random.nextInt(replicas.size())).snapshot());
             } else if (what < 5 && !made.isEmpty()) {
                 Op heard = made.get(random.nextInt(made.size()));
                 if (heard.isReadyFor(replica)) {

@@ -111,7 +111,9 @@ final class Handler {
     }
 
     List<Execution> waiting(Predicate<Execution> condition) {
-        return waiting.isEmpty() ? List.of() : waiting.stream().filter(condition).toList();
+        return waiting.isEmpty()
+                ? List.of()
+                : waiting.stream().filter(condition).toList();
     }
 
     /** Starts waiting requests while there is capacity, except those of callers that are behind on their replies. */

@@ -147,7 +147,8 @@ public sealed interface AntiEntropyFrame extends Frame
 
         @Override
         public int size() {
-            int exceptions = except.stream().mapToInt(name -> 2 + SizeBounds.text(name)).sum();
+            int exceptions =
+                    except.stream().mapToInt(name -> 2 + SizeBounds.text(name)).sum();
             return 32 + SizeBounds.text(store) + SizeBounds.text(last) + exceptions;
         }
     }

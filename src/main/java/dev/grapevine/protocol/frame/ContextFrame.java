@@ -122,7 +122,12 @@ public sealed interface ContextFrame extends AntiEntropyFrame {
         } else if (frame instanceof Applied answer) {
             CausalContext context = mapper.apply(store, answer.context());
             return new Applied(
-                    store, answer.number(), context, answer.recovering(), answer.knowsOnlyVoters(), answer.isTwinEmpty());
+                    store,
+                    answer.number(),
+                    context,
+                    answer.recovering(),
+                    answer.knowsOnlyVoters(),
+                    answer.isTwinEmpty());
         } else if (frame instanceof StateChunk chunk) {
             CausalContext context = mapper.apply(store, chunk.context());
             return new StateChunk(store, chunk.session(), chunk.from(), chunk.to(), chunk.entries(), context);

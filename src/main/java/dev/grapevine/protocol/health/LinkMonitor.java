@@ -168,7 +168,9 @@ public final class LinkMonitor {
     /** Pings a linked peer soon. */
     public void check(Origin origin) {
         Peer peer = peers.get(origin);
-        if (peer != null && peer.pings.use()) { plan(peer); }
+        if (peer != null && peer.pings.use()) {
+            plan(peer);
+        }
     }
 
     /** Records that a peer's link is delivering a backlog. */

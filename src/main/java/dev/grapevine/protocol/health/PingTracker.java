@@ -68,7 +68,11 @@ final class PingTracker {
     }
 
     /** Asks for a ping, because something depends on the link. Returns false if one is already asked for. */
-boolean use() { boolean isNew = !isUsed; isUsed = true; return isNew; }
+    boolean use() {
+        boolean isNew = !isUsed;
+        isUsed = true;
+        return isNew;
+    }
 
     void pinged(long sequence, long now) {
         if (awaited == NONE) {

@@ -139,14 +139,17 @@ final class JobAdopter {
         return lane.key.group() != JobLane.RUNNING && !lane.hasSuspects() && takers.contains(lane.owner.origin);
     }
 
-/** A newcomer must suspect all jobs of a lost owner, whereas a member from their time knows the owner's workers. */
-private boolean defersToWitness(JobLane lane) {
-JobOwner owner = lane.owner;
-boolean isStranger = owner.releasedAt == null && !formerPeers.containsKey(owner.origin)
- && Objects.requireNonNull(owner.absentSince).nanos() - startedAt < RANK_NANOS;
-return isStranger && !lane.due.isEmpty()
- && index.members().stream().anyMatch(member -> member.epoch() < Math.min(index.self.epoch(), lane.due.last().time));
-}
+    /** A newcomer must suspect all jobs of a lost owner, whereas a member from their time knows the owner's workers. */
+    private boolean defersToWitness(JobLane lane) {
+        JobOwner owner = lane.owner;
+        boolean isStranger = owner.releasedAt == null
+                && !formerPeers.containsKey(owner.origin)
+                && Objects.requireNonNull(owner.absentSince).nanos() - startedAt < RANK_NANOS;
+        return isStranger
+                && !lane.due.isEmpty()
+                && index.members().stream()
+                        .anyMatch(member -> member.epoch() < Math.min(index.self.epoch(), lane.due.last().time));
+    }
 
     private long rank(Origin owner) {
         long mine = score(owner, index.self);

@@ -227,7 +227,9 @@ final class MemberRecord {
             return new MemberRumor.Left(origin, reportedLeft);
         }
         MemberRumor.Dead verdict = verdict();
-        if (verdict != null || status == MemberStatus.ALIVE) { return verdict; }
+        if (verdict != null || status == MemberStatus.ALIVE) {
+            return verdict;
+        }
         List<MemberRumor> claims = claims();
         MemberRumor last = claims.isEmpty() ? null : claims.get(claims.size() - 1);
         return last instanceof MemberRumor.Alive ? null : last;

@@ -41,8 +41,8 @@ final class ProbeRing {
     void remove(Origin member) {
         gone.add(member);
         if (2 * gone.size() > ring.size()) {
-next -= (int) ring.subList(0, next).stream().filter(gone::contains).count();
- sweep(); // a ring may be updated for a long time without next() being called
+            next -= (int) ring.subList(0, next).stream().filter(gone::contains).count();
+            sweep(); // a ring may be updated for a long time without next() being called
         }
     }
 
@@ -52,7 +52,8 @@ next -= (int) ring.subList(0, next).stream().filter(gone::contains).count();
     }
 
     private void sweep() {
-        ring.removeAll(gone); gone.clear();
+        ring.removeAll(gone);
+        gone.clear();
     }
 
     @Nullable Origin next() {

@@ -246,10 +246,10 @@ public final class SwimCore implements MemberView {
         sender.flush(step);
     }
 
-/** Takes a tick that only other cores needed as evidence that the node is running, or has just been paused. */
-public void skipTick(Time now, Effects out) {
-pauseDetector.ticked(beginStep(now, out).now());
-}
+    /** Takes a tick that only other cores needed as evidence that the node is running, or has just been paused. */
+    public void skipTick(Time now, Effects out) {
+        pauseDetector.ticked(beginStep(now, out).now());
+    }
 
     /**
      * Returns the maximum delay until the next tick. A tick is due immediately while a suspicion, rumor, transfer or

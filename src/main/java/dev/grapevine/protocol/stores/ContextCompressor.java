@@ -77,7 +77,9 @@ final class ContextCompressor {
             hashes.add(settled.settled().hash());
             return settled.withSettled(SettledDots.EMPTY);
         });
-        return hashes.isEmpty() || Collections.frequency(hashes, 0L) == hashes.size() ? frame : new Compressed(hashes, rest);
+        return hashes.isEmpty() || Collections.frequency(hashes, 0L) == hashes.size()
+                ? frame
+                : new Compressed(hashes, rest);
     }
 
     /** Returns the current settled part of a local store. */

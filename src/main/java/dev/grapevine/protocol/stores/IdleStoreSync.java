@@ -7,6 +7,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.IdleSummary;
 import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.peer.PeerView;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.ProtocolEvent;
@@ -27,18 +28,21 @@ import java.util.random.RandomGenerator;
 final class IdleStoreSync {
 
     private final StoreRegistry stores;
+    private final PeerView peers;
     private final List<Origin> links;
     private final RandomGenerator random;
     private final long interval;
-    /** The linked peers that read summaries. Members of 0.5.0 do not. */
+    /** The linked peers that read summaries. Members of 0.5.0 do not, and drop them as relays. */
     private final Set<Origin> readers = new HashSet<>();
 
     private String cursor = "";
     private long nextAt;
 
-    IdleStoreSync(StoreRegistry stores, List<Origin> links, AntiEntropySettings settings, RandomGenerator random, Time now) {
+    IdleStoreSync(
+            StoreRegistry stores, PeerView peers, AntiEntropySettings settings, RandomGenerator random, Time now) {
         this.stores = stores;
-        this.links = links;
+        this.peers = peers;
+        this.links = peers.reachable();
         this.random = random;
         this.interval = settings.maxSyncInterval().toNanos();
         this.nextAt = now.nanos();
@@ -62,8 +66,14 @@ final class IdleStoreSync {
         nextAt = now.nanos() - Math.min(now.nanos() - nextAt, interval); // a pause is made up for by one pass
         while (now.nanos() - nextAt >= 0) {
             List<Store> page = stores.from(cursor, IdleSummary.MAX_STORES);
-            cursor = page.size() < IdleSummary.MAX_STORES ? "" : page.get(page.size() - 1).name() + '\0';
-            nextAt += Math.max(1, SyncSchedule.jittered(interval, random) / stores.all().size()) * page.size();
+            cursor = page.size() < IdleSummary.MAX_STORES
+                    ? ""
+                    : page.get(page.size() - 1).name() + '\0';
+            nextAt += Math.max(
+                            1,
+                            SyncSchedule.jittered(interval, random)
+                                    / stores.all().size())
+                    * page.size();
             compare(page, links.get(random.nextInt(links.size())), out);
         }
     }
@@ -78,9 +88,10 @@ final class IdleStoreSync {
                 except.add(store.name());
             }
         }
-        if (idle.size() > 1 && readers.contains(peer)) {
+        if (idle.size() > 1 && readers.contains(peer) && !peers.isRelayed(peer)) {
             String last = idle.get(idle.size() - 1).name();
-            out.add(new Effect.Send(peer, Lane.DATA, new IdleSummary(idle.get(0).name(), last, except, hash(idle), false)));
+            out.add(new Effect.Send(
+                    peer, Lane.DATA, new IdleSummary(idle.get(0).name(), last, except, hash(idle), false)));
         } else {
             idle.forEach(store -> store.sync().compareWith(peer, out));
         }
@@ -96,7 +107,8 @@ final class IdleStoreSync {
         if (summary.differs()) {
             covered.forEach(store -> store.sync().compareWith(from, out));
         } else if (hash(covered) != summary.hash()) {
-            out.add(new Effect.Send(from, Lane.DATA, new IdleSummary(summary.store(), summary.last(), summary.except(), 0, true)));
+            out.add(new Effect.Send(
+                    from, Lane.DATA, new IdleSummary(summary.store(), summary.last(), summary.except(), 0, true)));
         } else if (!covered.isEmpty()) {
             covered.forEach(store -> store.sync().foundEqual(from, now, out));
             out.add(new Effect.Noted(ProtocolEvent.SYNC_EQUAL, covered.size()));
@@ -107,7 +119,8 @@ final class IdleStoreSync {
         long sum = 0;
         for (Store store : covered) {
             DotMap map = store.replica().map();
-            sum += splitMix(splitMix(Horizon.hash(store.name()) ^ map.context().hash()) ^ map.entries().sum());
+            sum += splitMix(splitMix(Horizon.hash(store.name()) ^ map.context().hash())
+                    ^ map.entries().sum());
         }
         return sum;
     }

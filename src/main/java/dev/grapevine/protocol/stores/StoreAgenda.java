@@ -100,7 +100,10 @@ final class StoreAgenda {
             long nanos = maxSleep.applyAsLong(store);
             if (nanos > 0) {
                 Sleeper sleeper = new Sleeper(
-                        store.name(), store, now.nanos() + nanos, store.replica().nextDue());
+                        store.name(),
+                        store,
+                        now.nanos() + nanos,
+                        store.replica().nextDue());
                 awake.remove(store.name());
                 asleep.put(store.name(), sleeper);
                 byMaintenance.add(sleeper);

@@ -1,9 +1,5 @@
 package dev.grapevine.runtime.call;
 
-import java.util.List;
-import java.util.ArrayList;
-
-
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.calls.CallCore;
@@ -18,7 +14,9 @@ import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.runtime.support.TaskDispatcher;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -142,11 +140,11 @@ public final class LocalHandlers {
         }
         if (registration.limiter.admit(invocation)) {
             if (isOwnJob) {
-registration.ownJobs.add(invocation);
-gateway.afterStep(registration.flushLater);
-} else {
-registration.run(invocation);
-}
+                registration.ownJobs.add(invocation);
+                gateway.afterStep(registration.flushLater);
+            } else {
+                registration.run(invocation);
+            }
         }
     }
 
@@ -231,8 +229,8 @@ registration.run(invocation);
         private final Runnable flush = dispatcher::flush;
         private final Runnable flushLater = this::flushAfterTurn;
 
-/** Kept from the dispatcher, whose running threads would take them before the turn's frames have left. */
-private final List<Runnable> ownJobs = new ArrayList<>();
+        /** Kept from the dispatcher, whose running threads would take them before the turn's frames have left. */
+        private final List<Runnable> ownJobs = new ArrayList<>();
 
         private Registration(
                 CallName name,
@@ -251,12 +249,12 @@ private final List<Runnable> ownJobs = new ArrayList<>();
         /** Yields twice: to the pending turn, and to the socket writes which that schedules. */
         private void flushAfterTurn() {
             List<Runnable> jobs = List.copyOf(ownJobs);
-ownJobs.clear();
-Runnable start = () -> {
-jobs.forEach(dispatcher::add);
-dispatcher.flush();
-};
-gateway.schedule(() -> gateway.schedule(start, Duration.ZERO), Duration.ZERO);
+            ownJobs.clear();
+            Runnable start = () -> {
+                jobs.forEach(dispatcher::add);
+                dispatcher.flush();
+            };
+            gateway.schedule(() -> gateway.schedule(start, Duration.ZERO), Duration.ZERO);
         }
 
         /** Runs a task on a thread of this handler, after the current step. */

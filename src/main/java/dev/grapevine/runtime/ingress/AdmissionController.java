@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.ingress;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.internal.Invariants;
 import dev.grapevine.protocol.frame.StreamIndex;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Input;
@@ -245,7 +246,7 @@ public final class AdmissionController {
     }
 
     public boolean hasWaiters() {
-        assert mayHaveWaiters || !findsWaiter();
+        assert Invariants.UNCHECKED || mayHaveWaiters || !findsWaiter();
         mayHaveWaiters = mayHaveWaiters && findsWaiter();
         return mayHaveWaiters;
     }

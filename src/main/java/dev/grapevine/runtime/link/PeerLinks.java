@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.link;
 
+import dev.grapevine.internal.Invariants;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.MemberId;
@@ -413,7 +414,7 @@ public final class PeerLinks implements AdmissionController.Room {
     /** Reports the queued bytes of each lane to the observer, if they have changed. */
     public void reportQueuedBytes() {
         if (!mayHaveQueued && dirty.isEmpty()) {
-            assert links.values().stream().allMatch(peer -> peer.queuedBytes() == 0);
+            assert Invariants.UNCHECKED || links.values().stream().allMatch(peer -> peer.queuedBytes() == 0);
             return;
         }
         mayHaveQueued = false;

@@ -37,7 +37,6 @@ public final class StoreViews {
     /** Strongly references the views that have entries or subscribers. */
     private final Set<StoreView> retained = ConcurrentHashMap.newKeySet();
 
-
     /** What one step has changed in a store. */
     private record Update(String store, StoreView view, SortedTree<Siblings> version, List<Effect> changes) {}
 

@@ -116,12 +116,13 @@ final class FrameSplitter {
     private boolean matchesFirstHeader() {
         for (int i = 0; i < filled - LENGTH_BYTES; i++) {
             int octet = prefix[LENGTH_BYTES + i] & 0xff;
-            boolean fits = switch (i) {
-                case 0, 1, 2 -> octet == 0;
-                case 3 -> octet == StreamIds.CONNECTION || (fromAcceptor && octet == StreamIds.WELCOME);
-                case 4 -> fromAcceptor || octet == RSocketFrame.SETUP << 2 || octet == RSocketFrame.ERROR << 2;
-                default -> true;
-            };
+            boolean fits =
+                    switch (i) {
+                        case 0, 1, 2 -> octet == 0;
+                        case 3 -> octet == StreamIds.CONNECTION || (fromAcceptor && octet == StreamIds.WELCOME);
+                        case 4 -> fromAcceptor || octet == RSocketFrame.SETUP << 2 || octet == RSocketFrame.ERROR << 2;
+                        default -> true;
+                    };
             if (!fits) {
                 return false;
             }

@@ -29,7 +29,8 @@ class IdleStoresTest {
         Fixture at = idleMember();
         List<String> awake = new ArrayList<>();
         at.core.registry.forEachChangedStore(store -> {});
-        assertThat(at.core.stores.untilTick(at.now)).isGreaterThan(Duration.ofDays(1).toNanos());
+        assertThat(at.core.stores.untilTick(at.now))
+                .isGreaterThan(Duration.ofDays(1).toNanos());
 
         at.core.write("b", bytes("k"), bytes("w"), at.now, effect -> {});
         assertThat(at.core.stores.untilTick(at.now)).isBetween(750_000_000L, 1_250_000_000L);
@@ -42,14 +43,18 @@ class IdleStoresTest {
     void aPeerOfTheLastReleaseStillGetsADigestOfEachStore() {
         run(idleMember(), 14);
         assertThat(sent(effects, IdleSummary.class)).isEmpty();
-        assertThat(sent(effects, StoreDigest.class)).extracting(StoreDigest::store).containsOnly("a", "b", "c");
+        assertThat(sent(effects, StoreDigest.class))
+                .extracting(StoreDigest::store)
+                .containsOnly("a", "b", "c");
     }
 
     @Test
     void aSummaryWithAReversedRangeCoversNothing() {
         Fixture at = idleMember();
-        assertThat(at.receive(PEER, new IdleSummary("c", "a", List.of(), 0, true))).isEmpty();
-        assertThat(at.receive(PEER, new IdleSummary("c", "a", List.of(), 0, false))).isEmpty();
+        assertThat(at.receive(PEER, new IdleSummary("c", "a", List.of(), 0, true)))
+                .isEmpty();
+        assertThat(at.receive(PEER, new IdleSummary("c", "a", List.of(), 0, false)))
+                .isEmpty();
     }
 
     @Test
@@ -59,7 +64,9 @@ class IdleStoresTest {
             network.write(0, "s5", "k", "v" + second);
             network.run(1000);
         }
-        assertThat(sent(effects, StoreDigest.class)).extracting(StoreDigest::store).containsOnly("s5");
+        assertThat(sent(effects, StoreDigest.class))
+                .extracting(StoreDigest::store)
+                .containsOnly("s5");
         assertThat(sent(effects, IdleSummary.class)).hasSizeBetween(4, 8);
         assertThat(stores(Effect.Compared.class, Effect.Compared::store)).hasSize(STORES);
     }
@@ -74,12 +81,18 @@ class IdleStoresTest {
             effects.clear();
             network.loss = 0;
             network.run(13_000);
-            assertThat(stores(Effect.StoreChanged.class, Effect.StoreChanged::store)).containsExactly(store);
+            assertThat(stores(Effect.StoreChanged.class, Effect.StoreChanged::store))
+                    .containsExactly(store);
         }
     }
 
     private <E> List<String> stores(Class<E> type, Function<E, String> store) {
-        return effects.stream().filter(type::isInstance).map(type::cast).map(store).distinct().toList();
+        return effects.stream()
+                .filter(type::isInstance)
+                .map(type::cast)
+                .map(store)
+                .distinct()
+                .toList();
     }
 
     private CoreNetwork idleNetwork() {

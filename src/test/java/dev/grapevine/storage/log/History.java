@@ -6,6 +6,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.clock.Dot;
 import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.crdt.DotMap;
+import dev.grapevine.crdt.DotMaps;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
@@ -134,8 +135,8 @@ final class History {
             DotMap.Snapshot complete = store(stored.store()).snapshot();
             DotMap restarted = new DotMap(stored.state());
             DotMap peer = new DotMap(complete);
-            restarted.join(complete);
-            peer.join(stored.state());
+            DotMaps.join(restarted, complete);
+            DotMaps.join(peer, stored.state());
             assertThat(StoreContent.of(restarted.snapshot()))
                     .as(as)
                     .isEqualTo(StoreContent.of(peer.snapshot()))

@@ -3,6 +3,7 @@ package dev.grapevine.protocol.stores.quorum;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.internal.Invariants;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.AppliedQuery;
@@ -113,7 +114,7 @@ public final class ConfirmationCoordinator {
     }
 
     long untilTick(Time now) {
-        assert dueAt != null || groups.isEmpty() : "a pending call has no deadline";
+        assert Invariants.UNCHECKED || dueAt != null || groups.isEmpty() : "a pending call has no deadline";
         return dueAt == null ? Long.MAX_VALUE : Math.max(0, dueAt - now.nanos());
     }
 

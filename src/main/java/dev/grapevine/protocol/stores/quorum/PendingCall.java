@@ -182,7 +182,8 @@ final class PendingCall {
     List<Origin> peers(Set<Origin> members, Predicate<Progress> condition) {
         List<Origin> peers = new ArrayList<>();
         parts.get(0).peers.forEach((peer, progress) -> {
-            boolean holdsInTwin = parts.size() == 1 || condition.test(parts.get(1).at(peer));
+            boolean holdsInTwin =
+                    parts.size() == 1 || condition.test(parts.get(1).at(peer));
             if (holdsInTwin && condition.test(progress) && members.contains(peer)) {
                 peers.add(peer);
             }

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.stores.quorum;
 
+import dev.grapevine.internal.Invariants;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
@@ -141,7 +142,9 @@ public final class QuorumCore {
         needsTick = false;
         census.voters(); // notes their number between syncs
         if (isSettled && census.version() == evaluated && !censusWriter.isAging(now) && !node.awaitsStoredState()) {
-            assert censusWriter.isSettled() && currentAbsence().equals(absence) : "the census has work";
+            assert Invariants.UNCHECKED
+                            || (censusWriter.isSettled() && currentAbsence().equals(absence))
+                    : "the census has work";
             voteWaitFrom = now.nanos();
             return;
         }

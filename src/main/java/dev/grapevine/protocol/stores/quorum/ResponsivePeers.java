@@ -40,7 +40,9 @@ final class ResponsivePeers {
     /** Records the operations that a peer has reported without delay. */
     void answeredPromptly(Origin peer, Applied answer) {
         Miss miss = misses.get(peer);
-        if (miss != null && miss.store.equals(answer.store()) && DotSet.of(answer.context()).containsAll(miss.required)) {
+        if (miss != null
+                && miss.store.equals(answer.store())
+                && DotSet.of(answer.context()).containsAll(miss.required)) {
             misses.remove(peer);
         }
     }

@@ -96,8 +96,10 @@ class StoredConfirmationTest {
         at.receive(PEER, put(PEER, 2, 0, "b", "v"));
         assertThat(query(PEER, STORE, 2)).isEmpty();
 
-        assertThat(sent(synced(1), Applied.class)).containsExactly(new Applied(STORE, 1, upTo(PEER, 1), true, false, true));
-        assertThat(sent(synced(2), Applied.class)).containsExactly(new Applied(STORE, 2, upTo(PEER, 2), true, false, true));
+        assertThat(sent(synced(1), Applied.class))
+                .containsExactly(new Applied(STORE, 1, upTo(PEER, 1), true, false, true));
+        assertThat(sent(synced(2), Applied.class))
+                .containsExactly(new Applied(STORE, 2, upTo(PEER, 2), true, false, true));
         assertThat(query(PEER, STORE, 3)).containsExactly(new Applied(STORE, 3, upTo(PEER, 2), true, false, true));
     }
 
