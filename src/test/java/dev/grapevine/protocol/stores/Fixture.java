@@ -29,7 +29,7 @@ public final class Fixture {
     public static final Origin THIRD = member(3);
     public static final long WALL = 1_000_000;
 
-    private final FakeCluster cluster = new FakeCluster();
+    final FakeCluster cluster = new FakeCluster();
     public final StoreStack core;
     public Time now = new Time(0, WALL);
     private List<Effect> effects = new ArrayList<>();

@@ -49,6 +49,23 @@ class IdleStoresTest {
     }
 
     @Test
+    void aRelayedPeerGetsDigestsBecauseItsRelayMayDropSummaries() {
+        Fixture at = idleMember();
+        at.receive(PEER, new InventoryQuery(InventoryQuery.FIRST, 0, true));
+        run(at, 14);
+        assertThat(sent(effects, IdleSummary.class)).isNotEmpty();
+        effects.clear();
+
+        at.cluster.table.openRoute(at.cluster.table.member(PEER));
+        run(at, 14);
+
+        assertThat(sent(effects, IdleSummary.class)).isEmpty();
+        assertThat(sent(effects, StoreDigest.class))
+                .extracting(StoreDigest::store)
+                .containsOnly("a", "b", "c");
+    }
+
+    @Test
     void aSummaryWithAReversedRangeCoversNothing() {
         Fixture at = idleMember();
         assertThat(at.receive(PEER, new IdleSummary("c", "a", List.of(), 0, true)))

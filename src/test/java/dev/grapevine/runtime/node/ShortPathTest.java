@@ -61,9 +61,14 @@ class ShortPathTest {
 
         check("publish", 3.4, 2.3, caller.topic("t", Codecs.utf8()).publish("v"));
         check("put", 3.4, 2.3, map.put("k", "v"));
-        check("request", 4.5, 2.4, caller.service("s", Codecs.utf8(), Codecs.utf8()).request("v"));
+        check(
+                "request",
+                4.5,
+                2.4,
+                caller.service("s", Codecs.utf8(), Codecs.utf8()).request("v"));
         check("confirmed put", 9.5, 10.3, map.put("k", "v", Replicas.all(), TIMEOUT));
-        check("enqueue", 13.1, 10.5, Mono.defer(() -> caller.queue("q", Codecs.utf8()).enqueue("v")));
+        check("enqueue", 12.8, 10.5, Mono.defer(() -> caller.queue("q", Codecs.utf8())
+                .enqueue("v")));
         check("lock", 9.5, 8.3, caller.leases(Replicas.majority()).run("l", TIMEOUT, lease -> Mono.just(1)));
 
         softly.assertAll();
