@@ -199,7 +199,7 @@ public sealed interface AntiEntropyFrame extends Frame
 
         @Override
         public int size() {
-            return 18 + SizeBounds.text(store) + SizeBounds.context(context);
+            return (knowsOnlyVoters || isTwinEmpty ? 18 : 17) + SizeBounds.text(store) + SizeBounds.context(context);
         }
     }
 

@@ -67,7 +67,7 @@ class ShortPathTest {
                 2.4,
                 caller.service("s", Codecs.utf8(), Codecs.utf8()).request("v"));
         check("confirmed put", 9.5, 10.3, map.put("k", "v", Replicas.all(), TIMEOUT));
-        check("enqueue", 12.8, 10.5, Mono.defer(() -> caller.queue("q", Codecs.utf8())
+        check("enqueue", 13.0, 10.5, Mono.defer(() -> caller.queue("q", Codecs.utf8())
                 .enqueue("v")));
         check("lock", 9.5, 8.3, caller.leases(Replicas.majority()).run("l", TIMEOUT, lease -> Mono.just(1)));
 
