@@ -26,16 +26,18 @@ class ThinLinkRepairTest {
     @ParameterizedTest
     @CsvSource({"10000, 1, false", "10000, 20, false", "200000, 20, false", "10000, 20, true", "200000, 1, true"})
     void aMemberCatchesUpWithFewDuplicates(int bytes, int topics, boolean losesConnections) {
-        List<Reader> readers = feed(bytes, topics, 20_000_000);
+        // What a connection loses in flight can be repaired only while it is within the 16 MiB of retention.
+        int total = losesConnections ? 16_000_000 : 20_000_000;
+        List<Reader> readers = feed(bytes, topics, total);
         for (int i = 0; losesConnections && i < 2; i++) {
             s.pass(7);
             s.cluster.faults().forgetConnections(1);
         }
 
-        readers.forEach(reader -> reader.assertReceives(20_000_000 / bytes / topics));
+        readers.forEach(reader -> reader.assertReceives(total / bytes / topics));
         s.pass(30);
 
-        assertThat(s.cluster.bytesSent(0, 1)).isLessThan(losesConnections ? 30_000_000 : 22_000_000);
+        assertThat(s.cluster.bytesSent(0, 1)).isLessThan(losesConnections ? 24_000_000 : 22_000_000);
     }
 
     @ParameterizedTest
