@@ -230,7 +230,8 @@ public final class JobFormat {
     }
 
     private static ByteBuffer put(ByteBuffer out, Bytes field) {
-        field.copyTo(out.array(), out.putInt(field.length()).position());
+        int offset = out.arrayOffset() + out.putInt(field.length()).position();
+field.copyTo(out.array(), offset);
         return out.position(out.position() + field.length());
     }
 

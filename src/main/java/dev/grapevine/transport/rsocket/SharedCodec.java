@@ -40,6 +40,7 @@ final class SharedCodec {
      * @return a buffer that the caller must release and must not modify
      * @throws IllegalArgumentException as for {@link FrameCodec#encode}
      */
+    @SuppressWarnings("ByteBufferBackingArray") // the codec wraps its array from the start
     ByteBuf encode(Lane lane, List<Frame> batch, ByteBufAllocator allocator) {
         if (stream == StreamIds.of(lane) && isCached(batch)) {
             return share();
