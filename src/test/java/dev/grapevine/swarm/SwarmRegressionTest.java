@@ -143,6 +143,14 @@ class SwarmRegressionTest {
                 .fault(PARTITION, 29252, 11847, 1, 2));
     }
 
+    @Test
+    void aRouteThatIsOpenedByCreditStillBringsTheMessagesOfTheReadersLifetime() {
+        verify(plan(851552L, 3, BACKPRESSURE, MAPS)
+                .fault(REJECT, 23134, 2274, 0)
+                .fault(POWER_CUT, 22742, 1284, 2)
+                .fault(REJECT_PAIR, 23139, 22030, 2));
+    }
+
     private static void verify(Plan plan) {
         assertThat(new SwarmRun(plan).execute().audit.violations).isEmpty();
     }

@@ -231,7 +231,7 @@ public final class JobFormat {
 
     private static ByteBuffer put(ByteBuffer out, Bytes field) {
         int offset = out.arrayOffset() + out.putInt(field.length()).position();
-field.copyTo(out.array(), offset);
+        field.copyTo(out.array(), offset);
         return out.position(out.position() + field.length());
     }
 

@@ -335,7 +335,8 @@ public final class PeerLinks implements AdmissionController.Room {
             mayHaveQueued |= peer.queuedBytes() > 0;
         }
         dirty.clear();
-        lastSent = null; return true;
+        lastSent = null;
+        return true;
     }
 
     /** Sends the frames of several steps together, which saves a socket write and a wake-up of each peer. */
