@@ -7,7 +7,7 @@ import java.util.Map;
  * {@link FanoutBenchmark} with Grapevine's peers beside it, and the brokers whose programs are there.
  *
  * <p>The manual's tables use {@code --kinds 'Grapevine,Grapevine (single calls),JGroups,Redis,NATS,RabbitMQ'
- * --arrangements 3p --rounds 5 --minutes 6} and {@code --kinds 'Grapevine,Grapevine (single calls),Redis,NATS'
+ * --arrangements 3p --rates 200 --warmups 28 --rounds 5} and {@code --kinds 'Grapevine,Grapevine (single calls),Redis,NATS'
  * --arrangements 8p --rounds 5 --minutes 18}. The comparison of libraries in one process uses {@code --arrangements 3,8
  * --rounds 7}.
  *

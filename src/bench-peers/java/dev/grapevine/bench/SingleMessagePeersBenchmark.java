@@ -6,8 +6,8 @@ import org.jspecify.annotations.NullMarked;
 /**
  * {@link SingleMessageBenchmark} with the systems of {@link PeersBenchmark}.
  *
- * <p>The manual's rows for eight members in one JVM use {@code --kinds 'Grapevine,NATS,Hazelcast ITopic' --rounds 11}.
- * {@code --arrangement 3p} selects three processes. Latency runs to the last subscriber. A shared machine dominates the
+ * <p>The manual's table uses {@code --kinds Grapevine,NATS --arrangement 3p --starts 3 --rounds 11}.
+ * Latency runs to the last subscriber. A shared machine dominates the
  * p99, which therefore does not rank the systems.
  *
  * <p>In Grapevine, a message wakes the publisher's event loop, and on each receiver the event loop and a delivery

@@ -24,6 +24,7 @@ public final class BenchmarkReport {
     private static final Path PAGES = Path.of("docs/benchmarks");
     private static final String GRAPEVINE = "Grapevine";
     private static final String SINGLE = "Grapevine (single calls)";
+    private static final String RELEASE = "0.5.0";
     private static final String SMALL = "thousand msg/s of 100 B";
     private static final String LARGE = "thousand msg/s of 1024 B";
     private static final String P50 = "p50 µs at 200 msg/s";
@@ -66,7 +67,8 @@ public final class BenchmarkReport {
         /** Grapevine's speed over the peer's in each round; the ratio of two times is therefore inverted. */
         Samples ratio(String peer) {
             List<Double> own = run.rounds(figure, system).values();
-            List<Double> other = run.rounds(figure, peer).values();
+            List<Double> other =
+                    run.rounds(figure, peer.equals(RELEASE) ? baseline() : peer).values();
             if (own.size() != other.size()) {
                 throw new IllegalArgumentException(peer + " and " + system + " differ in their rounds of " + figure);
             }
@@ -76,6 +78,10 @@ public final class BenchmarkReport {
                 ratios.add(rate ? own.get(i) / other.get(i) : other.get(i) / own.get(i));
             }
             return ratios;
+        }
+
+        private String baseline() {
+            return run.systems(figure).contains("Baseline") ? "Baseline" : system + " baseline";
         }
 
         String cell(String peer) {
@@ -102,15 +108,15 @@ public final class BenchmarkReport {
     }
 
     private void summary() throws IOException, ParserConfigurationException {
-        List<String> nats = List.of("NATS");
-        List<Comparison> ofThree = messages(three, "3p: ", "NATS", "Redis", "RabbitMQ", "JGroups");
+        List<String> nats = List.of("NATS", RELEASE);
+        List<Comparison> ofThree = messages(three, "3p: ", "NATS", "Redis", "RabbitMQ", "JGroups", RELEASE);
         List<Comparison> ofEight = messages(eight, "8p: ", "NATS", "Redis");
-        List<Comparison> ofMaps = writes(maps, "JGroups", "Infinispan");
+        List<Comparison> ofMaps = writes(maps, "JGroups", "Infinispan", RELEASE);
         List<Comparison> ofCalls = List.of(
                 new Comparison("`request`, 256 in flight", calls, REQUESTS, GRAPEVINE, nats),
                 new Comparison("`request`, median latency", calls, "p50 µs", GRAPEVINE, nats),
                 new Comparison("`request`, p99 latency", calls, "p99 µs", GRAPEVINE, nats),
-                new Comparison("`sendAll`", calls, JOBS, GRAPEVINE, List.of("Redis Streams", "RabbitMQ")));
+                new Comparison("`sendAll`", calls, JOBS, GRAPEVINE, List.of("Redis Streams", "RabbitMQ", RELEASE)));
         replace(SUMMARY, "three", byPeer("Three processes", ofThree));
         replace(SUMMARY, "eight", byPeer("Eight processes", ofEight));
         replace(SUMMARY, "maps", byPeer("10,000 writes", ofMaps));
@@ -136,6 +142,7 @@ public final class BenchmarkReport {
     private static void addFastest(RangePlot plot, String prefix, List<Comparison> comparisons) {
         for (Comparison each : comparisons) {
             String peer = each.peers().stream()
+                    .filter(name -> !name.equals(RELEASE))
                     .min(Comparator.comparingDouble(name -> each.ratio(name).median()))
                     .orElseThrow();
             Samples ratio = each.ratio(peer);
@@ -154,6 +161,9 @@ public final class BenchmarkReport {
                 "100 B",
                 "1 KiB");
         for (String system : three.systems("3p: " + SMALL)) {
+            if (system.endsWith("baseline")) {
+                continue;
+            }
             plot.add(name(three, system), "100 B", three.rounds("3p: " + SMALL, system));
             plot.add(name(three, system), "1 KiB", three.rounds("3p: " + LARGE, system));
         }
