@@ -113,6 +113,8 @@ class ReusedAddressTest {
         // It inherits the address and also finds the other cluster's members among its seeds.
         Grapevine elsewhere = start(
                 "elsewhere", reused, countedElsewhere, here.self().address().toString());
+        // Its port opens before it is bound, and refuses every dial until then.
+        countedElsewhere.removeIf(RejectReason.NOT_READY::equals);
         Flux.interval(Duration.ofMillis(10))
                 .takeUntil(tick -> counted.contains(RejectReason.FOREIGN_CLUSTER)
                         && countedElsewhere.contains(RejectReason.FOREIGN_CLUSTER))
