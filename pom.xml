@@ -93,7 +93,6 @@
     <spring-boot.version>4.0.10</spring-boot.version>
     <!-- The version that matches Spring Boot's. -->
     <spring-cloud-bus.version>5.0.1</spring-cloud-bus.version>
-    <spring-security.version>7.0.9</spring-security.version>
     <opentelemetry-agent.version>2.34.0</opentelemetry-agent.version>
     <vertx.version>5.1.5</vertx.version>
     <surefire.version>3.5.4</surefire.version>
@@ -235,6 +234,21 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-session</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-messaging</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-websocket</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-bus</artifactId>
       <version>${spring-cloud-bus.version}</version>
@@ -360,6 +374,22 @@
     <dependency>
       <groupId>io.r2dbc</groupId>
       <artifactId>r2dbc-h2</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- Without Spring Boot's module for them, these secure only the applications that enable them. -->
+    <dependency>
+      <groupId>org.springframework.security</groupId>
+      <artifactId>spring-security-config</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.security</groupId>
+      <artifactId>spring-security-oauth2-client</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.security</groupId>
+      <artifactId>spring-security-oauth2-jose</artifactId>
       <scope>test</scope>
     </dependency>
     <!-- The drivers for PostgresServer. -->
@@ -735,7 +765,12 @@
                 </additionalClasspathDependency>
                 <additionalClasspathDependency>
                   <groupId>org.springframework.boot</groupId>
-                  <artifactId>spring-boot-tomcat</artifactId>
+                  <artifactId>spring-boot-starter-tomcat-runtime</artifactId>
+                  <version>${spring-boot.version}</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-websocket</artifactId>
                   <version>${spring-boot.version}</version>
                 </additionalClasspathDependency>
               </additionalClasspathDependencies>
@@ -831,11 +866,6 @@
                   <groupId>io.opentelemetry.javaagent</groupId>
                   <artifactId>opentelemetry-javaagent</artifactId>
                   <version>${opentelemetry-agent.version}</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
-                  <groupId>org.springframework.security</groupId>
-                  <artifactId>spring-security-config</artifactId>
-                  <version>${spring-security.version}</version>
                 </additionalClasspathDependency>
               </additionalClasspathDependencies>
             </configuration>
@@ -1432,6 +1462,11 @@
         <dependency>
           <groupId>org.springframework.data</groupId>
           <artifactId>spring-data-redis</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.session</groupId>
+          <artifactId>spring-session-data-redis</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>
