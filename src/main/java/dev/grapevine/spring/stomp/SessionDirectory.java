@@ -1,0 +1,143 @@
+package dev.grapevine.spring.stomp;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.replicated.Presence;
+import dev.grapevine.replicated.PresenceChange;
+import dev.grapevine.spring.stomp.StompCounts.Outcome;
+import java.security.Principal;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.context.ApplicationListener;
+import org.springframework.core.Ordered;
+import org.springframework.messaging.simp.SimpMessageHeaderAccessor;
+import org.springframework.messaging.simp.user.DestinationUserNameProvider;
+import org.springframework.messaging.simp.user.SimpUserRegistry;
+import org.springframework.web.socket.messaging.AbstractSubProtocolEvent;
+import org.springframework.web.socket.messaging.SessionConnectedEvent;
+import org.springframework.web.socket.messaging.SessionDisconnectEvent;
+import org.springframework.web.socket.messaging.SessionSubscribeEvent;
+
+/**
+ * Indexes the sessions of all instances by user, and shares each local one as an entry of a presence. It follows the
+ * session events itself, because no listener can be ordered after Spring's registry.
+ */
+final class SessionDirectory implements ApplicationListener<AbstractSubProtocolEvent>, Ordered {
+
+    /** Clients choose their subscriptions, so one session must not fill the cluster's state budget. */
+    private static final int MAX_SHARED_CHARS = 16_384;
+
+    final SimpUserRegistry local;
+    private final StompCounts counts;
+    private final Map<String, String> namesByLocalSession = new ConcurrentHashMap<>();
+    private final Map<String, Map<String, Map<String, String>>> users = new ConcurrentHashMap<>();
+    private volatile @Nullable Presence<Bytes, Bytes> presence;
+
+    SessionDirectory(@Qualifier("userRegistry") SimpUserRegistry local, StompCounts counts) {
+        this.local = local;
+        this.counts = counts;
+    }
+
+    /** Shares the sessions until the node stops. After a restart, those of the previous run are forgotten. */
+    synchronized void start(Grapevine node) {
+        users.clear();
+        presence = node.presence("spring.stomp.sessions", Codecs.bytes(), Codecs.bytes());
+        MemberId self = node.self().id();
+        presence.changes().filter(change -> !change.at().equals(self)).subscribe(this::apply);
+    }
+
+    Set<String> users() {
+        return users.keySet();
+    }
+
+    /** Returns, for each session id, the destinations by subscription id. */
+    Map<String, Map<String, String>> sessions(String user) {
+        return users.getOrDefault(user, Map.of());
+    }
+
+    /** Every session counts as local while the adapter backs off. */
+    boolean isLocal(String session) {
+        return presence == null || namesByLocalSession.containsKey(session);
+    }
+
+    @Override
+    public int getOrder() {
+        return local instanceof Ordered ordered ? ordered.getOrder() : LOWEST_PRECEDENCE;
+    }
+
+    @Override
+    public synchronized void onApplicationEvent(AbstractSubProtocolEvent event) {
+        SimpMessageHeaderAccessor headers = SimpMessageHeaderAccessor.wrap(event.getMessage());
+        String session = String.valueOf(headers.getSessionId());
+        if (event instanceof SessionConnectedEvent) {
+            Principal who = event.getUser();
+            String name = who instanceof DestinationUserNameProvider named ? named.getDestinationUserName() : null;
+            namesByLocalSession.put(session, name != null ? name : who != null ? who.getName() : "");
+        }
+        boolean isGone = event instanceof SessionDisconnectEvent;
+        String user = isGone ? namesByLocalSession.remove(session) : namesByLocalSession.get(session);
+        if (user == null || user.isEmpty()) {
+            return;
+        }
+        Map<String, String> subscriptions = new HashMap<>(sessions(user).getOrDefault(session, Map.of()));
+        String destination = event instanceof SessionSubscribeEvent ? headers.getDestination() : null;
+        if (headers.getSubscriptionId() != null) {
+            subscriptions.compute(headers.getSubscriptionId(), (id, old) -> destination);
+        }
+        update(user, session, isGone ? null : subscriptions);
+        if (presence != null) {
+            Bytes key = StompCodec.texts(List.of(user, session));
+            var write = isGone ? presence.leave(key) : presence.enter(key, encode(subscriptions));
+            write.subscribe(null, this::notListed);
+        }
+    }
+
+    private Bytes encode(Map<String, String> subscriptions) {
+        List<String> pairs = new ArrayList<>();
+        int chars = 0;
+        for (Map.Entry<String, String> each : subscriptions.entrySet()) {
+            chars += each.getKey().length() + each.getValue().length();
+            if (chars > MAX_SHARED_CHARS) {
+                notListed("its subscriptions exceed " + MAX_SHARED_CHARS + " characters");
+                break;
+            }
+            pairs.addAll(List.of(each.getKey(), each.getValue()));
+        }
+        return StompCodec.join(List.of(StompCodec.texts(pairs)));
+    }
+
+    private void notListed(Object cause) {
+        counts.problem(Outcome.NOT_LISTED, 1, "Other instances list a STOMP session incorrectly", cause);
+    }
+
+    private synchronized void apply(PresenceChange<Bytes, Bytes> change) {
+        try {
+            List<Bytes> key = StompCodec.split(change.key(), 2);
+            Map<String, String> subscriptions = new HashMap<>();
+            if (change.value() != null) {
+                StompCodec.readPairs(StompCodec.split(change.value(), 1).get(0), subscriptions::put);
+            }
+            if (!isLocal(key.get(1).utf8())) { // SockJS clients choose their ids, and may reuse one here
+                update(key.get(0).utf8(), key.get(1).utf8(), change.isGone() ? null : subscriptions);
+            }
+        } catch (IllegalArgumentException malformed) {
+            counts.problem(Outcome.UNREADABLE, 1, "A STOMP session of another instance cannot be read", malformed);
+        }
+    }
+
+    private void update(String user, String session, @Nullable Map<String, String> subscriptions) {
+        users.compute(user, (name, known) -> {
+            Map<String, Map<String, String>> sessions = known == null ? new ConcurrentHashMap<>() : known;
+            sessions.compute(session, (id, old) -> subscriptions);
+            return sessions.isEmpty() ? null : sessions;
+        });
+    }
+}
