@@ -218,6 +218,20 @@ public interface ReplicatedMap<K, V> extends Replicated {
     }
 
     /**
+     * Like {@link #update(Object, Function)}, with a time to live that depends on the new value. An unchanged value is
+     * written again, so it counts as a write rather than a touch.
+     *
+     * @param key the key
+     * @param change receives the current value, or null, and returns the new value, or null to remove the key
+     * @param timeToLive receives the new value, and returns how long the entry is visible from now
+     * @return a {@code Mono} that behaves like {@link #update(Object, Function)}. It fails with
+     *     {@link IllegalStateException} unless the map was opened with a time to live
+     */
+    default Mono<V> update(K key, Function<@Nullable V, @Nullable V> change, Function<V, Duration> timeToLive) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support a time to live");
+    }
+
+    /**
      * Removes a key, if present.
      *
      * <p>Another member's write that has not arrived yet is not removed, and makes the key reappear.

@@ -1,6 +1,7 @@
 package dev.grapevine.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.codec.JsonCodec;
@@ -52,6 +53,30 @@ class MapExpiryTest extends StateScenario {
         assertThat(contents()).containsOnly(Map.of("long", "1"));
         pass(200);
         assertThat(contents()).containsOnly(Map.of("long", "1"));
+    }
+
+    @Test
+    void updateCanDeriveTheDurationFromTheNewValueEvenIfThatIsUnchanged() {
+        await(expiring(0).put("same", "500").then(expiring(0).put("removed", "500")));
+        Map.of("new", "10", "same", "500")
+                .forEach((key, seconds) -> await(
+                        expiring(0).update(key, value -> seconds, value -> Duration.ofSeconds(Long.parseLong(value)))));
+        await(expiring(0).update("removed", value -> null, value -> Duration.ofDays(1)));
+        pass(9);
+        assertThat(contents()).containsOnly(Map.of("new", "10", "same", "500"));
+        pass(490);
+        assertThat(contents()).containsOnly(Map.of("same", "500"));
+        pass(2);
+        assertThat(contents()).containsOnly(Map.of());
+    }
+
+    @Test
+    void updateWithADurationFailsOnAMapWithoutATimeToLive() {
+        ReplicatedMap<String, String> plain = cluster.node(0).map("plain", Codecs.utf8());
+
+        assertThatIllegalStateException()
+                .isThrownBy(() -> await(plain.update("k", value -> "v", value -> Duration.ofSeconds(1))))
+                .withMessageContaining("opened without a time to live");
     }
 
     @ParameterizedTest

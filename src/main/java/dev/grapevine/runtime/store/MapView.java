@@ -210,8 +210,12 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     public Mono<Void> put(K key, V value, Duration timeToLive) {
         return Mono.defer(() -> {
             checkExpiring();
-            return put(key, value, typedCodec(options.withTimeToLive(timeToLive).timeToLive()));
+            return put(key, value, expiringCodec(timeToLive));
         });
+    }
+
+    private Codec<V> expiringCodec(Duration timeToLive) {
+        return typedCodec(options.withTimeToLive(timeToLive).timeToLive());
     }
 
     @Override
@@ -344,18 +348,36 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     @Override
     public Mono<V> update(K key, Function<@Nullable V, @Nullable V> change) {
+        return runUpdate(key, change, null);
+    }
+
+    @Override
+    public Mono<V> update(K key, Function<@Nullable V, @Nullable V> change, Function<V, Duration> timeToLive) {
+        return runUpdate(key, change, Objects.requireNonNull(timeToLive, "timeToLive"));
+    }
+
+    private Mono<V> runUpdate(
+            K key, Function<@Nullable V, @Nullable V> change, @Nullable Function<V, Duration> timeToLive) {
         UpdateScope assembler = UpdateScope.current(); // its function may subscribe on another thread
         return visible(Mono.defer(() -> {
+            if (timeToLive != null) {
+                checkExpiring();
+            }
             Bytes encoded = encodeKey(key);
             return writer.update(
                     encoded,
                     assembler,
-                    (scope, siblings) -> attempt(key, encoded, siblings, current -> scope.apply(change, current)));
+                    (scope, siblings) ->
+                            attempt(key, encoded, siblings, current -> scope.apply(change, current), timeToLive));
         }));
     }
 
     private Mono<V> attempt(
-            K userKey, Bytes key, @Nullable Siblings siblings, Function<@Nullable V, @Nullable V> change) {
+            K userKey,
+            Bytes key,
+            @Nullable Siblings siblings,
+            Function<@Nullable V, @Nullable V> change,
+            @Nullable Function<V, Duration> timeToLive) {
         Siblings unexpired = unexpired(siblings);
         V current = unexpired == null ? null : decoder.visibleValue(unexpired, onUnreadable(userKey));
         if (unexpired != null && current == null) {
@@ -369,9 +391,10 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         Siblings expiring = type == StoreType.EXPIRING_MAP ? unexpired : null;
         Codec<V> codec = expiring == null ? values : new TypedCodec<>(type, timeToLive(expiring.winner()), content);
         // Re-encoded, because another version of the codec may have written the stored bytes.
-        Bytes unchanged = expiring == null || current == null ? null : encode(codec, current);
+        Bytes unchanged = expiring == null || current == null || timeToLive != null ? null : encode(codec, current);
         V next = applyChange(current, change);
-        Bytes value = next == null ? null : encode(codec, next);
+        Bytes value =
+                next == null ? null : encode(timeToLive == null ? codec : expiringCodec(timeToLive.apply(next)), next);
         Input.Write write = writer.checked(key, value);
         Mono<Void> written =
                 writer.compareAndSet(key, siblings, PendingWrite.of(write).length(), entries -> {
@@ -387,7 +410,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
                     }
                     return writer.withinBudget(
                             entries,
-                            expiring instanceof Sibling only && Objects.equals(unchanged, value)
+                            expiring instanceof Sibling only && value != null && value.equals(unchanged)
                                     ? renewals(key, only)
                                     : writer.resolve(entries, write));
                 });

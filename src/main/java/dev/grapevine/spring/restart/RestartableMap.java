@@ -122,6 +122,11 @@ final class RestartableMap<K, V> extends RestartableType<ReplicatedMap<K, V>> im
     }
 
     @Override
+    public Mono<V> update(K key, Function<@Nullable V, @Nullable V> change, Function<V, Duration> timeToLive) {
+        return type.get().update(key, change, timeToLive);
+    }
+
+    @Override
     public Mono<Boolean> putIfAbsent(K key, V value) {
         return type.get().putIfAbsent(key, value);
     }
