@@ -1088,7 +1088,7 @@
           <doclint>${javadoc.doclint}</doclint>
           <additionalOptions>
             <!-- Internal packages need not document every parameter. -->
-            <additionalOption>-Xdoclint/package:-dev.grapevine.internal,-dev.grapevine.crdt,-dev.grapevine.protocol,-dev.grapevine.protocol.*,-dev.grapevine.wire,-dev.grapevine.storage.log,-dev.grapevine.runtime,-dev.grapevine.runtime.*,-dev.grapevine.transport.*,-dev.grapevine.simulation.*,-dev.grapevine.spring.restart,-dev.grapevine.spring.support</additionalOption>
+            <additionalOption>-Xdoclint/package:-dev.grapevine.internal,-dev.grapevine.crdt,-dev.grapevine.protocol,-dev.grapevine.protocol.*,-dev.grapevine.wire,-dev.grapevine.storage.log,-dev.grapevine.runtime,-dev.grapevine.runtime.*,-dev.grapevine.transport.*,-dev.grapevine.simulation.*,-dev.grapevine.spring.restart,-dev.grapevine.spring.session,-dev.grapevine.spring.stomp,-dev.grapevine.spring.support</additionalOption>
           </additionalOptions>
           <groups>
             <group>
@@ -1097,7 +1097,7 @@
             </group>
             <group>
               <title>Internal</title>
-              <packages>dev.grapevine.internal:dev.grapevine.clock:dev.grapevine.crdt:dev.grapevine.protocol*:dev.grapevine.runtime*:dev.grapevine.wire:dev.grapevine.storage.log:dev.grapevine.transport.*:dev.grapevine.simulation.*:dev.grapevine.spring.restart:dev.grapevine.spring.support:dev.grapevine.spring.test</packages>
+              <packages>dev.grapevine.internal:dev.grapevine.clock:dev.grapevine.crdt:dev.grapevine.protocol*:dev.grapevine.runtime*:dev.grapevine.wire:dev.grapevine.storage.log:dev.grapevine.transport.*:dev.grapevine.simulation.*:dev.grapevine.spring.restart:dev.grapevine.spring.session:dev.grapevine.spring.stomp:dev.grapevine.spring.support:dev.grapevine.spring.test</packages>
             </group>
           </groups>
           <failOnWarnings>true</failOnWarnings>
@@ -1465,8 +1465,8 @@
           <scope>test</scope>
         </dependency>
         <dependency>
-          <groupId>org.springframework.session</groupId>
-          <artifactId>spring-session-data-redis</artifactId>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-session-data-redis</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>

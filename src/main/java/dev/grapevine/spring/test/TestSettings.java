@@ -62,6 +62,7 @@ final class TestSettings {
         if (!test.makes(SEEDS)) { // a test that sets seeds wants to join the application's cluster
             settings.put(SEEDS, "");
             settings.put("grapevine.leases.rule", "all"); // the expected members of production are absent
+            settings.put("grapevine.sessions.require-majority", "false");
             settings.put(CLUSTER, LoopbackCluster.newName());
         }
         if (!test.makes(SEEDS) || "".equals(environment.getProperty(SEEDS))) {

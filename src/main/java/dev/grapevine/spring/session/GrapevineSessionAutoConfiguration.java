@@ -1,0 +1,165 @@
+package dev.grapevine.spring.session;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.spring.GrapevineAutoConfiguration;
+import dev.grapevine.spring.GrapevineLifecycle;
+import dev.grapevine.spring.GrapevineProperties;
+import dev.grapevine.spring.support.DaemonPools;
+import dev.grapevine.spring.support.ManagedNode;
+import dev.grapevine.spring.support.UnquotingBindHandler;
+import jakarta.servlet.DispatcherType;
+import jakarta.servlet.Filter;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.session.autoconfigure.SessionTimeout;
+import org.springframework.boot.web.servlet.FilterRegistrationBean;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.Ordered;
+import org.springframework.core.env.Environment;
+import org.springframework.session.MapSession;
+import org.springframework.session.config.annotation.web.http.EnableSpringHttpSession;
+import org.springframework.session.config.annotation.web.server.EnableSpringWebSession;
+import org.springframework.util.unit.DataSize;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+
+/** Auto-configures shared HTTP sessions. It precedes Spring Boot's own session stores, so that those back off. */
+@AutoConfiguration(
+        after = GrapevineAutoConfiguration.class,
+        beforeName = {
+            "org.springframework.boot.session.autoconfigure.SessionAutoConfiguration",
+            "org.springframework.boot.session.data.redis.autoconfigure.SessionDataRedisAutoConfiguration",
+            "org.springframework.boot.session.jdbc.autoconfigure.JdbcSessionAutoConfiguration",
+            "org.springframework.boot.webflux.autoconfigure.WebFluxAutoConfiguration"
+        })
+@Conditional(OnSessionsEnabled.class)
+@ConditionalOnWebApplication
+@EnableConfigurationProperties(GrapevineSessionProperties.class)
+@Import({DaemonPools.class, ManagedNode.class})
+class GrapevineSessionAutoConfiguration {
+
+    @Bean
+    SessionStore grapevineSessionStore(
+            ManagedNode node,
+            GrapevineSessionProperties properties,
+            GrapevineProperties cluster,
+            @Qualifier("grapevineSessionCodec") ObjectProvider<Codec<Object>> codec,
+            @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> scheduler,
+            DaemonPools pools,
+            ApplicationContext context) {
+        if (node.isMock()) {
+            throw new IllegalStateException("A mocked Grapevine cannot hold sessions. Set '"
+                    + OnSessionsEnabled.PROPERTY + "=false' in this test");
+        }
+        BeanFactory beans = context.getAutowireCapableBeanFactory();
+        List<String> packages = AutoConfigurationPackages.has(beans) ? AutoConfigurationPackages.get(beans) : List.of();
+        Scheduler clock = scheduler.getIfAvailable(() -> pools.scheduler("grapevine-sessions-", 1));
+        return new SessionStore(
+                node.grapevine(),
+                codec.getIfAvailable(
+                        () -> new AttributeSerializer(properties.allowedClasses(), packages, context.getClassLoader())),
+                properties.maxSize() != null
+                        ? properties.maxSize().toBytes()
+                        : stateBudget(context.getEnvironment()) / 3,
+                Objects.requireNonNullElse(properties.requireMajority(), !NetworkCheck.isLocal(cluster))
+                        ? majority(node.grapevine())
+                        : 1,
+                () -> clock.now(TimeUnit.MILLISECONDS));
+    }
+
+    private static long stateBudget(Environment environment) {
+        return UnquotingBindHandler.bind(environment, "grapevine.state.budget", DataSize.class)
+                .map(DataSize::toBytes)
+                .orElse(Runtime.getRuntime().maxMemory() / 4 * 3);
+    }
+
+    /** A majority of two would not survive a restart. */
+    private static int majority(Grapevine node) {
+        try {
+            int expected = node.currentQuorum().expected();
+            return expected < 3 ? 1 : expected / 2 + 1;
+        } catch (IllegalStateException noExpectedMembers) {
+            return 1;
+        }
+    }
+
+    @Bean
+    GrapevineLifecycle grapevineSessionLifecycle(
+            Grapevine node,
+            SessionStore store,
+            GrapevineSessionProperties sessions,
+            GrapevineProperties properties,
+            BeanFactory beans) {
+        Mono<Void> start = Mono.fromRunnable(() -> {
+            if (!sessions.trustedNetwork() && !beans.containsBean("grapevineSimulatedNode")) {
+                NetworkCheck.verify(node, properties);
+            }
+            store.start();
+        });
+        return GrapevineLifecycle.companion("sessions", start, Mono.empty());
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
+    @EnableSpringWebSession
+    static class WebFlux {
+
+        @Bean
+        ReactiveRepository grapevineSessionRepository(SessionStore store, SessionTimeout timeout) {
+            return new ReactiveRepository(store, orDefault(timeout.getTimeout()));
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+    @EnableSpringHttpSession
+    static class Mvc {
+
+        @Bean
+        ServletRepository grapevineSessionRepository(SessionStore store, SessionTimeout timeout) {
+            return new ServletRepository(store, orDefault(timeout.getTimeout()));
+        }
+
+        @Bean
+        FilterRegistrationBean<Filter> grapevineSessionUnavailableFilter() {
+            FilterRegistrationBean<Filter> registration = new FilterRegistrationBean<>(new ServletUnavailableFilter());
+            registration.setDispatcherTypes(
+                    EnumSet.of(DispatcherType.REQUEST, DispatcherType.ASYNC, DispatcherType.ERROR));
+            registration.setOrder(Ordered.HIGHEST_PRECEDENCE + 10); // within the HTTP meters, around the session filter
+            return registration;
+        }
+    }
+
+    private static Duration orDefault(@Nullable Duration timeout) {
+        return Objects.requireNonNullElse(timeout, MapSession.DEFAULT_MAX_INACTIVE_INTERVAL);
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(name = "io.micrometer.core.instrument.MeterRegistry")
+    @ConditionalOnProperty(name = "management.metrics.enable.grapevine", matchIfMissing = true)
+    static class Meters {
+
+        @Bean
+        SessionMeters grapevineSessionMeters(SessionStore store) {
+            return new SessionMeters(store);
+        }
+    }
+}

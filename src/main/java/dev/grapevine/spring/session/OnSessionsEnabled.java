@@ -1,0 +1,33 @@
+package dev.grapevine.spring.session;
+
+import dev.grapevine.spring.support.OnEnabled;
+import dev.grapevine.spring.support.UnquotingBindHandler;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.core.env.Environment;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+import org.springframework.util.ClassUtils;
+
+/** Matches if sessions are turned on. A missing dependency fails the start, because sessions would stay local. */
+final class OnSessionsEnabled implements Condition {
+
+    static final String PROPERTY = "grapevine.sessions.enabled";
+
+    static boolean isOn(Environment environment) {
+        return !OnEnabled.isOff(environment)
+                && UnquotingBindHandler.bind(environment, PROPERTY, Boolean.class)
+                        .orElse(false);
+    }
+
+    @Override
+    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+        boolean isOn = isOn(context.getEnvironment());
+        if (isOn
+                && !ClassUtils.isPresent(
+                        "org.springframework.boot.session.autoconfigure.SessionTimeout", context.getClassLoader())) {
+            throw new IllegalStateException(
+                    "'" + PROPERTY + "' needs the dependency org.springframework.boot:spring-boot-session");
+        }
+        return isOn;
+    }
+}

@@ -1,0 +1,107 @@
+package dev.grapevine.spring.session;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.spring.session.StoredSession.Field;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The stored format of a {@link SessionFamily}, as {@code docs/internals/storage-format.md#http-sessions} defines it. */
+final class SessionFormat implements Codec<SessionFamily> {
+
+    private static final int VERSION = 1;
+    private static final int ABSENT = -1;
+
+    @Override
+    public String name() {
+        return "spring-session";
+    }
+
+    @Override
+    public Bytes encode(SessionFamily family) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream((int) family.weight());
+        try (DataOutputStream out = new DataOutputStream(bytes)) {
+            out.writeByte(VERSION);
+            out.writeInt(family.logouts());
+            out.writeInt(family.generation());
+            out.writeLong(family.deletedUntil());
+            out.writeByte(family.sessions().size());
+            for (StoredSession session : family.sessions()) {
+                write(out, Bytes.utf8(session.id()));
+                out.writeLong(session.created());
+                out.writeLong(session.accessed());
+                out.writeInt(session.fields().size());
+                for (Map.Entry<String, Field> field : session.fields().entrySet()) {
+                    write(out, Bytes.utf8(field.getKey()));
+                    out.writeLong(field.getValue().timestamp());
+                    write(out, field.getValue().value());
+                }
+            }
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
+        return Bytes.wrap(bytes.toByteArray());
+    }
+
+    private static void write(DataOutputStream out, @Nullable Bytes value) throws IOException {
+        out.writeInt(value == null ? ABSENT : value.length());
+        if (value != null) {
+            out.write(value.toArray());
+        }
+    }
+
+    @Override
+    public SessionFamily decode(Bytes bytes) {
+        ByteBuffer in = bytes.asByteBuffer().slice();
+        int version = in.get();
+        if (version != VERSION) {
+            throw new IllegalArgumentException(
+                    "The session has format " + version + ", but this release reads " + VERSION);
+        }
+        int logouts = in.getInt();
+        int generation = in.getInt();
+        long deletedUntil = in.getLong();
+        List<StoredSession> sessions = new ArrayList<>(1);
+        for (int left = in.get() & 0xff; left > 0; left--) {
+            sessions.add(readSession(bytes, in));
+        }
+        return new SessionFamily(logouts, generation, sessions, deletedUntil);
+    }
+
+    private static StoredSession readSession(Bytes bytes, ByteBuffer in) {
+        String id = readText(bytes, in);
+        long created = in.getLong();
+        long accessed = in.getLong();
+        SortedMap<String, Field> fields = new TreeMap<>();
+        for (int left = in.getInt(); left > 0; left--) {
+            fields.put(readText(bytes, in), new Field(in.getLong(), read(bytes, in)));
+        }
+        StoredSession session = new StoredSession(id, created, accessed, fields);
+        long unused = session.timeout(); // refuses a malformed one here, rather than in a request
+        return session;
+    }
+
+    private static String readText(Bytes bytes, ByteBuffer in) {
+        return Objects.requireNonNull(read(bytes, in), "A name is missing").utf8();
+    }
+
+    private static @Nullable Bytes read(Bytes bytes, ByteBuffer in) {
+        int length = in.getInt();
+        if (length == ABSENT) {
+            return null;
+        }
+        Bytes value = bytes.slice(in.position(), length);
+        in.position(in.position() + length);
+        return value;
+    }
+}

@@ -1,0 +1,83 @@
+package dev.grapevine.spring.session;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The heap that sessions take, the order in which anonymous ones are evicted, and each principal's keys. Thread-safe. */
+final class SessionIndex {
+
+    private record Entry(String key, long weight, long accessed, boolean isAnonymous, List<String> principals) {}
+
+    private record Login(String principal, String key) {}
+
+    private final Map<String, Entry> entries = new HashMap<>();
+    private final NavigableSet<Entry> anonymous =
+            new TreeSet<>(Comparator.comparingLong(Entry::accessed).thenComparing(Entry::key));
+    private final NavigableSet<Login> logins =
+            new TreeSet<>(Comparator.comparing(Login::principal).thenComparing(Login::key));
+    private long bytes;
+    private long anonymousBytes;
+
+    /** Reads the key under this index's lock, so that an older value never replaces a newer one. */
+    synchronized void refresh(String key, Function<String, @Nullable SessionFamily> reader) {
+        remove(key);
+        SessionFamily family = reader.apply(key);
+        if (family == null) {
+            return;
+        }
+        Entry entry = new Entry(key, family.weight(), family.accessed(), family.isAnonymous(), family.principals());
+        entries.put(key, entry);
+        bytes += entry.weight;
+        entry.principals.forEach(principal -> logins.add(new Login(principal, key)));
+        if (entry.isAnonymous) {
+            anonymous.add(entry);
+            anonymousBytes += entry.weight;
+        }
+    }
+
+    private void remove(String key) {
+        Entry entry = entries.remove(key);
+        if (entry != null) {
+            bytes -= entry.weight;
+            entry.principals.forEach(principal -> logins.remove(new Login(principal, key)));
+            anonymousBytes -= anonymous.remove(entry) ? entry.weight : 0;
+        }
+    }
+
+    /** Removes and returns the keys of the least recently used anonymous sessions, until the rest is within a limit. */
+    synchronized List<String> shrinkTo(long limit) {
+        List<String> keys = new ArrayList<>();
+        while (bytes > limit && !anonymous.isEmpty()) {
+            String key = anonymous.first().key;
+            keys.add(key);
+            remove(key);
+        }
+        return keys;
+    }
+
+    synchronized List<String> keysOf(String principal) {
+        return logins.subSet(new Login(principal, ""), new Login(principal + '\0', "")).stream()
+                .map(Login::key)
+                .toList();
+    }
+
+    synchronized long bytes() {
+        return bytes;
+    }
+
+    /** Returns the bytes that no eviction can free. */
+    synchronized long loginBytes() {
+        return bytes - anonymousBytes;
+    }
+
+    synchronized void clear() {
+        List.copyOf(entries.keySet()).forEach(this::remove);
+    }
+}

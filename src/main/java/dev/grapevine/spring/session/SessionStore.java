@@ -1,0 +1,266 @@
+package dev.grapevine.spring.session;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.replicated.Conflicts;
+import dev.grapevine.replicated.MapChange;
+import dev.grapevine.replicated.MapEvent;
+import dev.grapevine.replicated.MapOptions;
+import dev.grapevine.replicated.NotConfirmedException;
+import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.replicated.StateFullException;
+import dev.grapevine.replicated.UnreadableEntryException;
+import dev.grapevine.spring.session.SessionEvents.Event;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.session.Session;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+
+/** Loads, saves and deletes sessions in a replicated map, within a byte limit. Both repositories delegate to it. */
+final class SessionStore {
+
+    static final String MAP = "spring.sessions";
+
+    /** The rest of the limit is reserved for existing logins, whose logout may first need a CSRF token. */
+    private static final double NEW_SESSION_SHARE = 0.9;
+
+    /** Ends an update without a write. */
+    private static final class NoWriteException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        NoWriteException() {
+            super(null, null, false, false);
+        }
+    }
+
+    private final ReplicatedMap<String, SessionFamily> local;
+    private final ReplicatedMap<String, SessionFamily> visible;
+    private final ReadLease lease;
+    private final SessionIndex index = new SessionIndex();
+    private final SessionEvents events;
+    private final ClusterSession.Context context;
+    private final LongSupplier clock;
+    private final long maxBytes;
+    private volatile Sinks.Empty<Void> indexed = Sinks.empty();
+
+    /**
+     * @param minMembers how many members must be reachable to read a session
+     * @param clock supplies the wall time in milliseconds
+     */
+    SessionStore(Grapevine node, Codec<Object> attributes, long maxBytes, int minMembers, LongSupplier clock) {
+        MapOptions<SessionFamily> options = MapOptions.<SessionFamily>defaults()
+                .withConflicts(Conflicts.merged(SessionFamily::merge))
+                .withTimeToLive(Duration.ofMinutes(30)); // every write brings its own
+        this.local = node.map(MAP, Codecs.utf8(), new SessionFormat(), options).withStrictReads();
+        this.visible = local.withReadYourWrites();
+        this.lease = new ReadLease(node, local, minMembers, clock);
+        this.events = new SessionEvents(clock);
+        this.context = new ClusterSession.Context(attributes, events, clock);
+        this.clock = clock;
+        this.maxBytes = maxBytes;
+    }
+
+    /** Follows the map's changes until the node stops. */
+    void start() {
+        Sinks.Empty<Void> snapshot = Sinks.empty();
+        indexed = snapshot;
+        index.clear();
+        local.watch().doFinally(end -> snapshot.tryEmitEmpty()).subscribe(event -> {
+            if (event instanceof MapEvent.Changed<String, SessionFamily> changed) {
+                onChange(changed.change());
+            } else {
+                snapshot.tryEmitEmpty();
+            }
+        });
+    }
+
+    private void onChange(MapChange<String, SessionFamily> change) {
+        reindex(change.key());
+        if (!change.siblings().isEmpty()) {
+            // A concurrent write that lost to a logout could outlive it, since each expires separately.
+            write(local, change.key(), family -> hasSuperseded(change.key(), family) ? family : null)
+                    .onErrorComplete()
+                    .subscribe();
+        }
+    }
+
+    private boolean hasSuperseded(String key, @Nullable SessionFamily merged) {
+        return merged != null && local.siblings(key).stream().anyMatch(merged::supersedes);
+    }
+
+    private void reindex(String key) {
+        try {
+            index.refresh(key, local::get);
+        } catch (UnreadableEntryException reportedByTheMap) {
+            // A request that needs this session gets 503.
+        }
+    }
+
+    Session create(Duration timeout) {
+        return ClusterSession.create(context, timeout);
+    }
+
+    /** Emits the session, or nothing if it certainly does not exist. */
+    Mono<Session> find(String id) {
+        return orUnavailable(Mono.defer(() -> {
+            if (!SessionIds.isWellFormed(id)) {
+                return Mono.empty();
+            }
+            // A miss makes Spring discard the cookie, so it never rests on the lease.
+            Session session = lease.isValid() ? read(id) : null;
+            return session != null ? Mono.just(session) : lease.renew().then(Mono.fromSupplier(() -> read(id)));
+        }));
+    }
+
+    private @Nullable Session read(String id) {
+        SessionFamily family = local.get(SessionIds.key(id));
+        StoredSession stored = family == null ? null : family.find(id);
+        return family == null || stored == null || stored.expiry() <= clock.getAsLong()
+                ? null
+                : new ClusterSession(context, stored, family.logouts());
+    }
+
+    Mono<Map<String, Session>> findByIndex(String indexName, String principal) {
+        if (!ClusterSession.PRINCIPAL_INDEXES.contains(indexName)) {
+            return Mono.just(Map.of());
+        }
+        return orUnavailable(lease.renew()
+                .then(Mono.defer(() -> indexed.asMono()))
+                .thenMany(Flux.defer(() -> Flux.fromIterable(index.keysOf(principal))))
+                .mapNotNull(local::get)
+                .flatMapIterable(SessionFamily::sessions)
+                .filter(stored -> principal.equals(stored.principal()))
+                .mapNotNull(stored -> read(stored.id()))
+                .collectMap(Session::getId, session -> session, LinkedHashMap::new));
+    }
+
+    /** Stores a session's changes, unless it has ended since it was loaded. */
+    Mono<Void> save(Session session) {
+        if (!(session instanceof ClusterSession own)) {
+            return Mono.error(new IllegalArgumentException("This repository did not create the " + session.getClass()));
+        }
+        return Mono.fromSupplier(own::change)
+                .flatMap(change -> save(own, change))
+                .doOnError(failure -> own.discardChanges());
+    }
+
+    private Mono<Void> save(ClusterSession session, SessionChange change) {
+        String key = SessionIds.key(change.id());
+        Function<@Nullable SessionFamily, @Nullable SessionFamily> apply =
+                family -> SessionFamily.apply(family, change, clock.getAsLong());
+        if (change.changesOnlyAccessTime()) {
+            // The next request tries again, so a failure need not fail this one.
+            return write(local, key, apply)
+                    .doOnNext(family -> session.saved(change))
+                    .onErrorComplete()
+                    .then();
+        }
+        return orUnavailable(
+                        write(change.isLogout() ? local : visible, key, family -> admit(family, apply.apply(family))))
+                .onErrorMap(IllegalArgumentException.class, failure -> oversized(change, failure))
+                .switchIfEmpty(Mono.fromRunnable(session::discardChanges))
+                .doOnNext(family -> session.saved(change))
+                .flatMap(family -> change.isLogout() ? awaitAllMembers() : evict());
+    }
+
+    /** Refuses growth that evictions cannot make room for. A logout is never refused. */
+    private @Nullable SessionFamily admit(@Nullable SessionFamily before, @Nullable SessionFamily after) {
+        boolean wasLogin = before != null && !before.isAnonymous();
+        if (after == null || (before != null && after.logouts() > before.logouts())) {
+            return after;
+        }
+        long growth = after.weight() - (before != null && wasLogin ? before.weight() : 0);
+        long used = index.loginBytes();
+        if (growth > 0 && used + growth > (wasLogin ? maxBytes : maxBytes * NEW_SESSION_SHARE)) {
+            throw new StateFullException("No room for a session of " + after.weight() + " bytes: logins take " + used
+                    + " of " + maxBytes + " bytes. Raise grapevine.sessions.max-size, or shorten the session timeout");
+        }
+        return after;
+    }
+
+    private Mono<Void> evict() {
+        return Flux.fromIterable(index.shrinkTo(maxBytes))
+                .flatMap(key -> local.update(key, family -> family == null || family.isAnonymous() ? null : family)
+                        .doOnSuccess(kept -> events.report(
+                                Event.EVICTED,
+                                "Evicting anonymous sessions to stay within grapevine.sessions.max-size"))
+                        .onErrorComplete()
+                        .doFinally(end -> reindex(key)))
+                .then();
+    }
+
+    private IllegalArgumentException oversized(SessionChange change, IllegalArgumentException failure) {
+        List<String> names = change.fields().keySet().stream()
+                .filter(name -> name.startsWith(StoredSession.ATTRIBUTE_PREFIX))
+                .map(name -> name.substring(StoredSession.ATTRIBUTE_PREFIX.length()))
+                .toList();
+        String message =
+                "The session is too large, so its attributes " + names + " were not saved. " + failure.getMessage();
+        events.report(Event.OVERSIZED, message);
+        return new IllegalArgumentException(message);
+    }
+
+    /** Ends a session under all of its ids, also those that concurrent requests give it. */
+    Mono<Void> delete(String id) {
+        if (!SessionIds.isWellFormed(id)) {
+            return Mono.empty();
+        }
+        Mono<SessionFamily> write = write(
+                local,
+                SessionIds.key(id),
+                family -> family == null || family.isDeleted() ? null : family.delete(clock.getAsLong()));
+        return orUnavailable(write.switchIfEmpty(lease.renew().then(write)).then(awaitAllMembers()));
+    }
+
+    /** Unlike other writes, a logout outwaits the {@link ReadLease} even of a member that is known to be slow. */
+    private Mono<Void> awaitAllMembers() {
+        return local.awaitConverged(ReadLease.LENGTH).onErrorComplete(NotConfirmedException.class);
+    }
+
+    /** Emits the written value. If the function returns null, nothing is written. */
+    private Mono<SessionFamily> write(
+            ReplicatedMap<String, SessionFamily> map,
+            String key,
+            Function<@Nullable SessionFamily, @Nullable SessionFamily> change) {
+        return map.update(
+                        key,
+                        family -> {
+                            SessionFamily next = change.apply(family);
+                            if (next == null) {
+                                throw new NoWriteException();
+                            }
+                            return next;
+                        },
+                        family -> Duration.ofMillis(Math.max(1, family.expiry() - clock.getAsLong())))
+                .onErrorComplete(NoWriteException.class)
+                .doOnNext(family -> reindex(key));
+    }
+
+    private <T> Mono<T> orUnavailable(Mono<T> call) {
+        return call.onErrorMap(failure -> !(failure instanceof IllegalArgumentException), failure -> {
+            String reason = "Sessions are unavailable: " + failure.getMessage();
+            events.report(failure instanceof StateFullException ? Event.FULL : Event.UNAVAILABLE, reason);
+            return new SessionUnavailableException(reason);
+        });
+    }
+
+    SessionEvents events() {
+        return events;
+    }
+
+    long bytes() {
+        return index.bytes();
+    }
+
+    long maxBytes() {
+        return maxBytes;
+    }
+}

@@ -1,0 +1,81 @@
+package dev.grapevine.spring.session;
+
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullMarked;
+
+/** A client of {@link LoginApplication} that keeps one cookie, and sends each request to the next instance. */
+@NullMarked
+public final class RoundRobinBrowser {
+
+    private static final HttpClient HTTP =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+    private final List<Integer> ports;
+    private String cookie = "";
+    private int requests;
+
+    /** The list may change between requests. */
+    public RoundRobinBrowser(List<Integer> ports) {
+        this.ports = ports;
+    }
+
+    RoundRobinBrowser copy(List<Integer> targets) {
+        RoundRobinBrowser copy = new RoundRobinBrowser(targets);
+        copy.cookie = cookie;
+        return copy;
+    }
+
+    public HttpResponse<String> get(String path) {
+        return getAsync(path).join();
+    }
+
+    CompletableFuture<HttpResponse<String>> getAsync(String path) {
+        return send(path, HttpRequest.newBuilder());
+    }
+
+    public HttpResponse<String> post(String path, String form) {
+        return send(
+                        path,
+                        HttpRequest.newBuilder()
+                                .header("Content-Type", "application/x-www-form-urlencoded")
+                                .POST(HttpRequest.BodyPublishers.ofString(form)))
+                .join();
+    }
+
+    /** Fetches a CSRF token from one instance, and posts it to the next. */
+    public HttpResponse<String> submit(String path, String form) {
+        return post(path, form + "&_csrf=" + get("/csrf").body());
+    }
+
+    public HttpResponse<String> login() {
+        return submit("/login", "username=ann&password=secret");
+    }
+
+    /** Returns the user and the cart, or the status of a refusal. */
+    public String me() {
+        HttpResponse<String> response = get("/me");
+        return response.statusCode() == 200 ? response.body() : Integer.toString(response.statusCode());
+    }
+
+    private CompletableFuture<HttpResponse<String>> send(String path, HttpRequest.Builder request) {
+        request.uri(URI.create("http://127.0.0.1:" + ports.get(requests++ % ports.size()) + path))
+                .header("Accept", path.startsWith("/actuator") ? "application/json" : "text/html")
+                .timeout(Duration.ofSeconds(60));
+        if (!cookie.isEmpty()) {
+            request.header("Cookie", cookie);
+        }
+        return HTTP.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString())
+                .thenApply(response -> {
+                    for (String header : response.headers().allValues("Set-Cookie")) {
+                        cookie = header.contains("Max-Age=0") ? "" : header.substring(0, header.indexOf(';'));
+                    }
+                    return response;
+                });
+    }
+}
