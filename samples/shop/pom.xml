@@ -41,6 +41,14 @@
       <groupId>com.github.ben-manes.caffeine</groupId>
       <artifactId>caffeine</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-security</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-session</artifactId>
+    </dependency>
     <!-- Without Spring Cloud Stream and a binder, the bus uses Grapevine as its transport. -->
     <dependency>
       <groupId>org.springframework.cloud</groupId>

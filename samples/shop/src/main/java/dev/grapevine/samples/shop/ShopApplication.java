@@ -8,7 +8,7 @@ import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.caffeine.CaffeineCacheManager;
 import org.springframework.context.annotation.Bean;
 
-/** One instance of the shop. Cache eviction and the bus are configured entirely in its properties. */
+/** One instance of the shop. Cache eviction, sessions and the bus are configured entirely in its properties. */
 @SpringBootApplication
 @ConfigurationPropertiesScan
 @EnableCaching

@@ -38,8 +38,12 @@ public final class ShopCluster implements AutoCloseable {
                 .toList());
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::close, "stop"));
         cluster.awaitStart();
-        System.out.println("\nThree shop instances are running. Open any of them and change a price:\n  "
-                + cluster.url(0) + "\n  " + cluster.url(1) + "\n  " + cluster.url(2) + "\n\nStop with Ctrl-C.\n");
+        System.out.println("\nThree shop instances are running. Open any of them, and change a price or log in:");
+        for (int index = 0; index < cluster.instances.size(); index++) {
+            System.out.println("  " + cluster.url(index) + "  (process "
+                    + cluster.instances.get(index).pid() + ")");
+        }
+        System.out.println("\nStop with Ctrl-C.\n");
         if (List.of(args).contains("--exit-with-parent")) {
             exitAtEndOfInput();
         }

@@ -172,6 +172,23 @@ class ShopPageTest {
 
     @Test
     @Order(5)
+    void aLoginAndACartOfOneInstanceAreShownByAnother() throws IOException {
+        browser.get(cluster.url(2));
+        logIn("wrong");
+        await("the refusal", () -> texts("#login output")
+                .equals(List.of("The request failed (wrong user or password).")));
+        logIn("grapes");
+        awaitCart("empty");
+        addApples("1 × Apples");
+
+        browser.get(cluster.url(0));
+        awaitCart("1 × Apples");
+        await("three instances", () -> cells("*").size() == 9);
+        shoot("logged-in", "light");
+    }
+
+    @Test
+    @Order(6)
     void thePageFitsATelephoneAndSaysWhoDoesNotAnswer() throws IOException {
         for (int width : List.of(1400, 700, 390, 320)) {
             resize(width, 1200);
@@ -190,6 +207,42 @@ class ShopPageTest {
         assertThat(browser.manage().logs().get(LogType.BROWSER).getAll())
                 .extracting(LogEntry::getMessage)
                 .noneMatch(message -> message.contains("Uncaught"));
+    }
+
+    @Test
+    @Order(7)
+    void theLoginAndTheCartSurviveTheKillOfTheirInstanceUntilTheLogout() {
+        browser.get(cluster.url(1));
+        awaitCart("1 × Apples");
+        addApples("2 × Apples");
+
+        browser.get(cluster.url(0));
+        awaitCart("2 × Apples");
+        browser.findElement(By.name("logout")).click();
+        await("the login form", () -> browser.findElement(By.id("login")).isDisplayed());
+
+        browser.get(cluster.url(1));
+        logIn("grapes");
+        awaitCart("empty");
+    }
+
+    private static void logIn(String password) {
+        await("the login form", () -> browser.findElement(By.id("login")).isDisplayed());
+        Map.of("username", "ann", "password", password).forEach((name, text) -> {
+            browser.findElement(By.name(name)).clear();
+            browser.findElement(By.name(name)).sendKeys(text);
+        });
+        browser.findElement(By.cssSelector("#login button")).click();
+    }
+
+    private static void addApples(String expected) {
+        await("the products", () -> texts("#cart option").contains("Apples"));
+        browser.findElement(By.name("add")).click();
+        awaitCart(expected);
+    }
+
+    private static void awaitCart(String contents) {
+        await("the cart", () -> texts("#cart h2").equals(List.of("Cart of ann: " + contents)));
     }
 
     private static void type(String form, String text) {
