@@ -35,7 +35,7 @@ record BrokerBridge(
 
     /** Subscribes to the channels for good, since an ordered session counts their handlers once, and returns the start. */
     Mono<Void> connect(Grapevine node) {
-        Topic<Bytes> topic = node.topic("spring.stomp", Codecs.bytes())
+        Topic<Bytes> topic = node.topic("grapevine.stomp", Codecs.bytes())
                 .with(SubscriberOptions.defaults().withOwnMessages(false));
         broker.getClientInboundChannel().subscribe(message -> forward(message, true, topic));
         broker.getBrokerChannel().subscribe(message -> forward(message, false, topic));

@@ -35,6 +35,7 @@ class PatternIndexTest {
         "a.b, a.*, false",
         ">, grapevine.cache.users, false",
         "spring.*, spring.events, false",
+        ">, grapevine.stomp, false",
         "*, springCloudBus, false"
     })
     void aStarMatchesOneTokenAndAnAngleTheRest(String pattern, String topic, boolean matches) {

@@ -298,7 +298,7 @@ class StompBrokerTomcatTest {
     @Test
     void malformedMessagesAndSessionsAreCountedAndSkipped() {
         ChatClient there = connect(b, null, ROOM);
-        Topic<Bytes> topic = a.node().topic("spring.stomp", Codecs.bytes());
+        Topic<Bytes> topic = a.node().topic("grapevine.stomp", Codecs.bytes());
         Presence<Bytes, Bytes> sessions = a.node().presence("spring.stomp.sessions", Codecs.bytes(), Codecs.bytes());
 
         topic.publish(Bytes.wrap(new byte[] {2})).block(Await.PATIENCE);
