@@ -410,7 +410,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
                     }
                     return writer.withinBudget(
                             entries,
-                            expiring instanceof Sibling only && value != null && value.equals(unchanged)
+                            expiring instanceof Sibling only && unchanged != null && Objects.equals(unchanged, value)
                                     ? renewals(key, only)
                                     : writer.resolve(entries, write));
                 });

@@ -126,8 +126,8 @@ final class ClusterSession implements Session {
     @Override
     public synchronized void setAttribute(String name, @Nullable Object value) {
         Attribute before = attributes.get(name);
-        boolean isDecoded = before != null && before.unchanged != null;
-        attributes.put(name, new Attribute(value, isDecoded ? before.unchanged : base.get(ATTRIBUTE_PREFIX + name)));
+        Bytes unchanged = before == null ? null : before.unchanged;
+        attributes.put(name, new Attribute(value, unchanged != null ? unchanged : base.get(ATTRIBUTE_PREFIX + name)));
     }
 
     @Override
@@ -188,8 +188,10 @@ final class ClusterSession implements Session {
         try {
             Bytes encoded = attribute.value == null ? null : context.codec.encode(attribute.value);
             if (!Objects.equals(encoded, attribute.unchanged)) {
-                if (encoded != null) {
-                    context.codec.decode(encoded); // the writer gets the refusal, instead of every reader
+                // The writer gets the refusal, instead of every reader. The exception of a failed login is exempt,
+                // because the application cannot choose what it contains.
+                if (encoded != null && !(attribute.value instanceof Throwable)) {
+                    context.codec.decode(encoded);
                 }
                 fields.put(ATTRIBUTE_PREFIX + name, encoded);
             }

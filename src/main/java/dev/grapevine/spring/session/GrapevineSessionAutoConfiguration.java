@@ -88,7 +88,7 @@ class GrapevineSessionAutoConfiguration {
     private static long stateBudget(Environment environment) {
         return UnquotingBindHandler.bind(environment, "grapevine.state.budget", DataSize.class)
                 .map(DataSize::toBytes)
-                .orElse(Runtime.getRuntime().maxMemory() / 4 * 3);
+                .orElseGet(() -> Runtime.getRuntime().maxMemory() / 4 * 3);
     }
 
     /** A majority of two would not survive a restart. */
@@ -145,6 +145,18 @@ class GrapevineSessionAutoConfiguration {
                     EnumSet.of(DispatcherType.REQUEST, DispatcherType.ASYNC, DispatcherType.ERROR));
             registration.setOrder(Ordered.HIGHEST_PRECEDENCE + 10); // within the HTTP meters, around the session filter
             return registration;
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+    @ConditionalOnClass(
+            name = {"org.springframework.web.socket.WebSocketHandler", "org.springframework.messaging.Message"})
+    static class Stomp {
+
+        @Bean
+        WebSocketCloser grapevineWebSocketCloser(SessionStore store, BeanFactory beans, DaemonPools pools) {
+            return new WebSocketCloser(store, beans, pools.scheduler("grapevine-sockets-", 4));
         }
     }
 

@@ -33,5 +33,10 @@ record GrapevineSessionProperties(
                     + ". Write its unit, as in 256MB");
         }
         allowedClasses = PropertyText.list(allowedClasses);
+        if (!allowedClasses.stream().allMatch(pattern -> pattern.matches("!?[^\\s=;!]+"))) {
+            throw new IllegalArgumentException(
+                    "grapevine.sessions.allowed-classes must list patterns such as com.example.**, but was "
+                            + allowedClasses);
+        }
     }
 }

@@ -16,7 +16,7 @@ final class OnSessionsEnabled implements Condition {
     static boolean isOn(Environment environment) {
         return !OnEnabled.isOff(environment)
                 && UnquotingBindHandler.bind(environment, PROPERTY, Boolean.class)
-                        .orElse(false);
+                        .orElseGet(() -> false);
     }
 
     @Override

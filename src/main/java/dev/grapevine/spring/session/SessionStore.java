@@ -16,8 +16,10 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.session.Session;
 import reactor.core.publisher.Flux;
@@ -45,6 +47,7 @@ final class SessionStore {
     private final ReplicatedMap<String, SessionFamily> visible;
     private final ReadLease lease;
     private final SessionIndex index = new SessionIndex();
+    private final Map<String, List<Runnable>> watchers = new ConcurrentHashMap<>();
     private final SessionEvents events;
     private final ClusterSession.Context context;
     private final LongSupplier clock;
@@ -83,7 +86,7 @@ final class SessionStore {
     }
 
     private void onChange(MapChange<String, SessionFamily> change) {
-        reindex(change.key());
+        refresh(change.key());
         if (!change.siblings().isEmpty()) {
             // A concurrent write that lost to a logout could outlive it, since each expires separately.
             write(local, change.key(), family -> hasSuperseded(change.key(), family) ? family : null)
@@ -96,9 +99,10 @@ final class SessionStore {
         return merged != null && local.siblings(key).stream().anyMatch(merged::supersedes);
     }
 
-    private void reindex(String key) {
+    private void refresh(String key) {
         try {
             index.refresh(key, local::get);
+            watchers.getOrDefault(key, List.of()).forEach(Runnable::run);
         } catch (UnreadableEntryException reportedByTheMap) {
             // A request that needs this session gets 503.
         }
@@ -193,7 +197,7 @@ final class SessionStore {
                                 Event.EVICTED,
                                 "Evicting anonymous sessions to stay within grapevine.sessions.max-size"))
                         .onErrorComplete()
-                        .doFinally(end -> reindex(key)))
+                        .doFinally(end -> refresh(key)))
                 .then();
     }
 
@@ -220,6 +224,29 @@ final class SessionStore {
         return orUnavailable(write.switchIfEmpty(lease.renew().then(write)).then(awaitAllMembers()));
     }
 
+    /** Returns a {@code Mono} that completes at a session's next logout, deletion or expiry, on whichever member. */
+    Mono<Void> whenEnded(String id) {
+        String key = SessionIds.key(id);
+        SessionFamily before = local.get(key);
+        return Mono.create(sink -> {
+            Runnable check = () -> {
+                SessionFamily now = local.get(key);
+                if (before == null || now == null || now.isDeleted() || now.logouts() != before.logouts()) {
+                    sink.success();
+                }
+            };
+            // A subscription to the key's changes would make every write visit every open socket.
+            watchers.merge(key, List.of(check), (some, more) -> Stream.concat(some.stream(), more.stream())
+                    .toList());
+            sink.onDispose(() -> watchers.computeIfPresent(
+                    key,
+                    (same, all) -> all.size() == 1
+                            ? null
+                            : all.stream().filter(other -> !other.equals(check)).toList()));
+            check.run();
+        });
+    }
+
     /** Unlike other writes, a logout outwaits the {@link ReadLease} even of a member that is known to be slow. */
     private Mono<Void> awaitAllMembers() {
         return local.awaitConverged(ReadLease.LENGTH).onErrorComplete(NotConfirmedException.class);
@@ -241,7 +268,7 @@ final class SessionStore {
                         },
                         family -> Duration.ofMillis(Math.max(1, family.expiry() - clock.getAsLong())))
                 .onErrorComplete(NoWriteException.class)
-                .doOnNext(family -> reindex(key));
+                .doOnNext(family -> refresh(key));
     }
 
     private <T> Mono<T> orUnavailable(Mono<T> call) {

@@ -35,6 +35,16 @@ record BrokerBridge(
 
     /** Subscribes to the channels for good, since an ordered session counts their handlers once, and returns the start. */
     Mono<Void> connect(Grapevine node) {
+        for (String prefix : localPrefixes) {
+            boolean isRooted = prefix.startsWith("/")
+                    || broker.getDestinationPrefixes().isEmpty()
+                    || broker.getDestinationPrefixes().stream().anyMatch(prefix::startsWith);
+            if (!isRooted || prefix.contains("*")) {
+                throw new IllegalArgumentException(
+                        "grapevine.stomp.local-prefixes must list the starts of destinations, without wildcards, such as /topic/clock, but has '"
+                                + prefix + "'");
+            }
+        }
         Topic<Bytes> topic = node.topic("grapevine.stomp", Codecs.bytes())
                 .with(SubscriberOptions.defaults().withOwnMessages(false));
         broker.getClientInboundChannel().subscribe(message -> forward(message, true, topic));
@@ -61,12 +71,21 @@ record BrokerBridge(
                     || broker.getDestinationPrefixes().stream().anyMatch(destination::startsWith)
                     || (user != null && (session == null || !directory.isLocal(session)));
             String subscribed = user == null ? destination : user.getSubscribeDestination();
-            if (isForOthers && localPrefixes.stream().noneMatch(subscribed::startsWith)) {
+            if (isForOthers && localPrefixes.stream().noneMatch(prefix -> isWithin(subscribed, prefix))) {
                 sender.send(topic, StompCodec.encode(message, destination, session));
             }
         } catch (RuntimeException failure) { // must not keep the message from the local broker
             sender.refused(failure);
         }
+    }
+
+    /** Matches whole segments, so that {@code /room/1} does not include {@code /room/10}. */
+    private static boolean isWithin(String destination, String prefix) {
+        int end = prefix.length();
+        return destination.startsWith(prefix)
+                && (destination.length() == end
+                        || !Character.isLetterOrDigit(prefix.charAt(end - 1))
+                        || "/.".indexOf(destination.charAt(end)) >= 0);
     }
 
     void receive(Delivery<Bytes> delivery) {
@@ -81,7 +100,8 @@ record BrokerBridge(
                 counts.problem(failure, 1, "A STOMP message of another instance was dropped", cause);
             }
         } else if (delivery instanceof Gap<Bytes> gap && gap.isOpenEnded()) {
-            counts.problem(Outcome.POSSIBLY_LOST, 1, "The last STOMP messages of an instance may be missing", gap);
+            counts.problem(
+                    Outcome.POSSIBLY_LOST, 1, "The last STOMP messages of an instance may be missing", gap.publisher());
         } else if (delivery instanceof Gap<Bytes> gap) {
             String kind = "STOMP messages were lost; raise grapevine.topics.backlog or grapevine.topics.retained";
             counts.problem(Outcome.LOST, gap.count(), kind, gap);

@@ -25,6 +25,10 @@ public final class RoundRobinBrowser {
         this.ports = ports;
     }
 
+    String cookie() {
+        return cookie;
+    }
+
     RoundRobinBrowser copy(List<Integer> targets) {
         RoundRobinBrowser copy = new RoundRobinBrowser(targets);
         copy.cookie = cookie;

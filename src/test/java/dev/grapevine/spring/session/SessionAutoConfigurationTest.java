@@ -159,12 +159,17 @@ class SessionAutoConfigurationTest {
     }
 
     @Test
-    void aMissingDependencyAndASizeWithoutAUnitAreNamed() {
+    void aMissingDependencyAndMistakenValuesAreNamed() {
         enabled.withClassLoader(
                         new FilteredClassLoader("org.springframework.boot.session.autoconfigure.SessionTimeout"))
                 .run(context -> assertThat(context)
                         .getFailure()
                         .hasStackTraceContaining("needs the dependency org.springframework.boot:spring-boot-session"));
+        enabled.withPropertyValues("grapevine.sessions.allowed-classes=maxdepth=x")
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .rootCause()
+                        .hasMessageContaining("allowed-classes must list patterns"));
         enabled.withPropertyValues("grapevine.sessions.max-size=256")
                 .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining("as in 256MB"));
     }

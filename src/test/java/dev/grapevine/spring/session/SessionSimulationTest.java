@@ -49,12 +49,14 @@ class SessionSimulationTest {
                 int next = (member + 1) % 3;
                 String ended = sessions.login(member, "bob");
                 sessions.await(sessions.cluster.node(member).leave());
+                sessions.cluster.faults().distantLink(member, Duration.ofMillis(20));
                 assertThat(sessions.user(member, ended)).isEqualTo("bob");
                 sessions.logout(next, ended, seed % 2 == 1);
                 assertThat(sessions.user(member, ended)).isEqualTo("absent");
                 ids.add(sessions.request(member, sessions.login(next, "eve"), SimulatedSessions.loginAs("ann")));
                 assertThat(sessions.user(next, ids.get(member))).isEqualTo("ann");
 
+                sessions.cluster.faults().healLink(member);
                 sessions.stop(member);
                 sessions.cluster.replace(member);
                 assertThat(sessions.user(member, ids.get(0)))
@@ -136,6 +138,21 @@ class SessionSimulationTest {
             sessions.cluster.awaitMembership(Duration.ofMinutes(1));
             assertThat(sessions.users(id, 0, 1, 2)).containsOnly("ann");
             assertThat(sessions.users(slow.getId(), 0, 1, 2)).containsOnly("absent");
+        });
+    }
+
+    @Test
+    void aWriteAndALogoutCompleteOnlyWhenADistantMemberShowsThem() {
+        seeds(seed -> {
+            SimulatedSessions sessions = SimulatedSessions.start(3, seed);
+            String id = sessions.login(0, "ann");
+            sessions.cluster.faults().distantLink(2, Duration.ofMillis(20));
+
+            sessions.load(2, id);
+            sessions.request(0, id, session -> session.setAttribute("cart", "apple"));
+            assertThat(sessions.load(2, id).<String>getAttribute("cart")).isEqualTo("apple");
+            sessions.logout(0, id, seed % 2 == 1);
+            assertThat(sessions.user(2, id)).isEqualTo("absent");
         });
     }
 

@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +45,16 @@ class SessionStoreTest {
                 throw new InvalidClassException("local class incompatible");
             }
             in.defaultReadObject();
+        }
+    }
+
+    /** Holds a class that is not allowed. */
+    static final class BackendException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+        final File source;
+
+        BackendException(File source) {
+            this.source = source;
         }
     }
 
@@ -237,6 +248,32 @@ class SessionStoreTest {
 
         assertThat(attributes(2, changed)).containsEntry("cart", "apple");
         assertThat(sessions.user(2, id)).isEqualTo("absent");
+    }
+
+    @Test
+    void watchersSeeALogoutAndAnExpiryButNoIdChange() {
+        String id = sessions.login(0, "ann");
+        String brief = sessions.create(0, session -> session.setMaxInactiveInterval(Duration.ofSeconds(1)));
+        CompletableFuture<Void> loggedOut = sessions.store(1).whenEnded(id).toFuture();
+        CompletableFuture<Void> expired = sessions.store(1).whenEnded(brief).toFuture();
+        sessions.store(1).whenEnded(id).subscribe().dispose();
+
+        String changed = sessions.request(0, id, Session::changeSessionId);
+        assertThat(expired).isNotDone();
+        sessions.cluster.advance(Duration.ofSeconds(62));
+        assertThat(expired).isCompleted();
+        assertThat(loggedOut).isNotDone();
+        sessions.logout(2, changed, true);
+
+        assertThat(loggedOut).isCompleted();
+    }
+
+    @Test
+    void theExceptionOfAFailedLoginNeedNotBeReadable() {
+        String id =
+                sessions.create(0, session -> session.setAttribute("failure", new BackendException(new File("users"))));
+
+        assertThat(sessions.load(1, id).<Object>getAttribute("failure")).isNull();
     }
 
     @Test

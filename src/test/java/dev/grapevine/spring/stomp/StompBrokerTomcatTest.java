@@ -246,14 +246,15 @@ class StompBrokerTomcatTest {
     @Test
     void localDestinationsStayOnTheirInstance() {
         ChatClient here = connect(a, "ann", "/topic/clock/*", "/user/queue/local");
-        ChatClient there = connect(b, "ann", "/topic/clock/*", "/user/queue/local");
+        ChatClient there = connect(b, "ann", "/topic/clock/*", "/user/queue/local", "/topic/clockwork");
 
+        a.template().convertAndSend("/topic/clockwork", "shared");
         a.template().convertAndSend("/topic/clock/utc", "tick");
         a.template().convertAndSendToUser("ann", "/queue/local", "tock");
         end();
 
         assertThat(here.untilEnd()).containsExactly("tick", "tock");
-        assertThat(there.untilEnd()).isEmpty();
+        assertThat(there.untilEnd()).containsExactly("shared");
     }
 
     @Test

@@ -77,6 +77,15 @@ class StompConfigurationTomcatTest {
                 .run(context -> assertThat(context).getFailure().hasStackTraceContaining("grapevine.stomp.enabled"));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"/topic/clock/**", "topic/clock"})
+    void aLocalPrefixThatCanMatchNothingFailsTheStart(String prefix) {
+        enabled.withUserConfiguration(Broker.class)
+                .withPropertyValues("grapevine.stomp.local-prefixes=" + prefix, "relay=none")
+                .run(context ->
+                        assertThat(context).getFailure().rootCause().hasMessageContainingAll("local-prefixes", prefix));
+    }
+
     @Test
     void anApplicationWithoutABrokerIsWarned() {
         assertThat(warnings(enabled, context -> assertThat(context).hasNotFailed()))
@@ -141,7 +150,9 @@ class StompConfigurationTomcatTest {
 
         @Override
         public void configureMessageBroker(MessageBrokerRegistry registry) {
-            if (relay.equals("plain")) {
+            if (relay.equals("none")) {
+                registry.enableSimpleBroker("/topic");
+            } else if (relay.equals("plain")) {
                 registry.enableStompBrokerRelay("/topic").setAutoStartup(false);
             } else if (relay.equals("broadcasting")) {
                 registry.enableStompBrokerRelay("/topic")
