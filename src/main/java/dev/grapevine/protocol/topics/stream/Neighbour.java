@@ -47,6 +47,10 @@ public final class Neighbour {
         return isInitial;
     }
 
+    boolean hasSentDigest() {
+        return hasSentDigest;
+    }
+
     long since() {
         return since;
     }

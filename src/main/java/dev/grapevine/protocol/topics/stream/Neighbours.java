@@ -115,19 +115,21 @@ public final class Neighbours {
         return slot >= 0 && slot < bySlot.length ? bySlot[slot] : null;
     }
 
-    /** Returns the first neighbour after a slot, wrapping around, that is not excluded; null if there is none. */
+    /**
+     * Returns the first neighbour after a slot, wrapping around, that is not excluded; null if there is none. Those
+     * without a digest come last: a joiner's links from its full mesh may be in no view, and would not answer.
+     */
     public @Nullable Neighbour after(int slot, BitSet excluded) {
-        for (int at = slots.nextSetBit(slot + 1); at >= 0; at = slots.nextSetBit(at + 1)) {
-            if (!excluded.get(at)) {
-                return bySlot[at];
+        Neighbour first = null;
+        for (int left = linked.size(), at = slot; left > 0; left--) {
+            Neighbour next = behind(at);
+            at = next.slot();
+            if (!excluded.get(at) && next.hasSentDigest()) {
+                return next;
             }
+            first = first == null && !excluded.get(at) ? next : first;
         }
-        for (int at = slots.nextSetBit(0); at >= 0 && at <= slot; at = slots.nextSetBit(at + 1)) {
-            if (!excluded.get(at)) {
-                return bySlot[at];
-            }
-        }
-        return null;
+        return first;
     }
 
     /** Returns the neighbour after a slot, wrapping around. There must be at least one. */
