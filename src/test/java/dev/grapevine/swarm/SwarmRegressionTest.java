@@ -4,6 +4,7 @@ import static dev.grapevine.swarm.Fault.Kind.DEPLOY;
 import static dev.grapevine.swarm.Fault.Kind.FULL_DISK;
 import static dev.grapevine.swarm.Fault.Kind.KILL;
 import static dev.grapevine.swarm.Fault.Kind.LEAVE_AND_STOP;
+import static dev.grapevine.swarm.Fault.Kind.LOSSY_LINK;
 import static dev.grapevine.swarm.Fault.Kind.ONE_WAY;
 import static dev.grapevine.swarm.Fault.Kind.PARTITION;
 import static dev.grapevine.swarm.Fault.Kind.PARTITION_PAIR;
@@ -25,6 +26,7 @@ import static dev.grapevine.swarm.Feature.OLD_CLUSTER;
 import static dev.grapevine.swarm.Feature.ONE_SEED;
 import static dev.grapevine.swarm.Feature.REQUESTS;
 import static dev.grapevine.swarm.Feature.STABLE_IDS;
+import static dev.grapevine.swarm.Feature.STORAGE;
 import static dev.grapevine.swarm.Feature.SYNC_ALWAYS;
 import static dev.grapevine.swarm.Feature.TOPICS;
 import static dev.grapevine.swarm.Feature.TTL;
@@ -149,6 +151,15 @@ class SwarmRegressionTest {
                 .fault(REJECT, 23134, 2274, 0)
                 .fault(POWER_CUT, 22742, 1284, 2)
                 .fault(REJECT_PAIR, 23139, 22030, 2));
+    }
+
+    @Test
+    void aReplyToAHelloThatALossyLinkDelaysHidesNoMessageOfTheReadersLifetime() {
+        verify(plan(174L, 2, TOPICS, LEASES, ONE_SEED, STORAGE)
+                .fault(REJECT_PAIR, 8728, 33816, 0)
+                .fault(LOSSY_LINK, 14261, 37767, 1)
+                .fault(KILL, 4108, 10388, 1)
+                .fault(DEPLOY, 31028, 10068, 0));
     }
 
     private static void verify(Plan plan) {

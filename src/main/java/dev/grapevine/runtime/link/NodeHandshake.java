@@ -182,14 +182,21 @@ public final class NodeHandshake implements Handshake {
 
         Bytes extension(@Nullable Address dialled) {
             Time now = clock.get();
+            if (dialled != null) {
+                starts.dialling(dialled, now);
+            }
             return AffiliationCodec.encode(guard.affiliation(dialled, starts.ownUptime(now), now));
         }
 
         @Nullable DialFailure judge(Member peer, Bytes extension, boolean dialled) {
             try {
                 Affiliation remote = AffiliationCodec.decode(extension);
+                if (dialled) {
+                    starts.replied(peer, remote.uptimeMillis(), clock.get());
+                    return null;
+                }
                 starts.reported(peer.origin(), remote.uptimeMillis(), clock.get());
-                return dialled ? null : guard.judge(peer, remote, clock.get());
+                return guard.judge(peer, remote, clock.get());
             } catch (MalformedFrameException e) {
                 return DialFailure.NOT_A_PEER;
             }
