@@ -169,12 +169,16 @@ final class Timeline {
         return -1;
     }
 
-    /** A stopping member may choose any peer, so the data of each must survive. */
+    /**
+     * A stopping member may choose any peer, so the data of each must survive. One that has never met another finds a
+     * late seed only with its next dial.
+     */
     private boolean isHandedOver(Instance holder, List<Instance> later) {
         return !holder.wasKilled
                 && holder.readyAt < holder.leftAt
                 && later.stream()
                         .anyMatch(peer -> peer.served(holder.leftAt, holder.exitedAt)
+                                && (holder.seen.size() > 1 || peer.startedAt + TRANSFER <= holder.leftAt)
                                 && wereConnected(holder, peer, holder.leftAt, holder.exitedAt))
                 && instances.stream()
                         .filter(peer ->
