@@ -13,7 +13,7 @@ import org.jspecify.annotations.NullMarked;
  * client sends requests in round robin, and checks each answer. The systems take turns in each round.
  *
  * <p>Run: {@code mvn -Pbench,peers -Dbench.main=dev.grapevine.bench.SessionPeersBenchmark}. The default arguments are
- * {@code --warmups 20 --rounds 7 --millis 1000 --logins 100000}.
+ * {@code --warmups 45 --rounds 7 --millis 1000 --logins 100000}.
  *
  * <p>A read returns the user. A write changes an attribute. A login is the request for a CSRF token and the form's
  * POST, without password hashing. Redis runs without persistence, and Grapevine without storage. The heap is measured
@@ -67,7 +67,7 @@ public final class SessionPeersBenchmark {
     private static void compare(List<List<Integer>> systems, Arguments arguments) {
         List<Samples> cells =
                 Stream.generate(Samples::new).limit(3L * OPERATIONS.size()).toList();
-        for (int round = -arguments.number("warmups", 20); round < arguments.number("rounds", 7); round++) {
+        for (int round = -arguments.number("warmups", 45); round < arguments.number("rounds", 7); round++) {
             for (int row = 0; row < OPERATIONS.size(); row++) {
                 double own = median(systems.get(0), OPERATIONS.get(row), arguments.number("millis", 1_000));
                 double peer = median(systems.get(1), OPERATIONS.get(row), arguments.number("millis", 1_000));
