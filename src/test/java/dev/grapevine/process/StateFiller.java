@@ -15,6 +15,7 @@ import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.SystemEnvironment;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -27,6 +28,7 @@ final class StateFiller {
 
     enum Shape {
         TINY_ENTRIES,
+        TINY_ENTRIES_BESIDE_APPLICATION_DATA,
         VALUES_OF_10_KB,
         VALUES_OF_210_KB,
         SET,
@@ -39,6 +41,7 @@ final class StateFiller {
     }
 
     private static final AtomicLong CLOCK_AHEAD = new AtomicLong();
+    private static final List<byte[]> APPLICATION_DATA = new ArrayList<>();
     private static final Duration HOUR = Duration.ofHours(1);
 
     private StateFiller() {}
@@ -55,6 +58,12 @@ final class StateFiller {
                                 new AtomicLong(),
                                 List.of(node.self().address().toString())))
                 : List.of(node);
+        if (shape == Shape.TINY_ENTRIES_BESIDE_APPLICATION_DATA) {
+            long missing = Runtime.getRuntime().maxMemory() / 5 - usedHeap();
+            for (long held = 0; held < missing; held += 1024) {
+                APPLICATION_DATA.add(new byte[1024]);
+            }
+        }
         long before = usedHeap();
         writeUntil(StateFullException.class, writer(shape, node));
         settle(shape, nodes);
@@ -103,7 +112,7 @@ final class StateFiller {
 
     private static Function<Integer, Mono<?>> writer(Shape shape, Grapevine node) {
         return switch (shape) {
-            case TINY_ENTRIES, TWO_MEMBERS -> entries(node, 1);
+            case TINY_ENTRIES, TINY_ENTRIES_BESIDE_APPLICATION_DATA, TWO_MEMBERS -> entries(node, 1);
             case VALUES_OF_10_KB -> entries(node, 10_000);
             case VALUES_OF_210_KB -> entries(node, 210_000);
             case SET -> i -> node.set("data", Codecs.utf8()).add("k" + i);
@@ -139,7 +148,9 @@ final class StateFiller {
             CLOCK_AHEAD.set(2 * HOUR.toMillis());
             Await.until(
                     "all have expired", () -> nodes.get(0).storeStats().get(0).entries() == 0);
-        } else if (shape == Shape.TINY_ENTRIES || shape == Shape.TWO_MEMBERS) {
+        } else if (shape == Shape.TINY_ENTRIES
+                || shape == Shape.TINY_ENTRIES_BESIDE_APPLICATION_DATA
+                || shape == Shape.TWO_MEMBERS) {
             for (Grapevine node : nodes) {
                 ReplicatedMap<String, String> map = node.map("data", Codecs.utf8());
                 map.awaitConverged(Await.PATIENCE).block();

@@ -5,11 +5,12 @@ import dev.grapevine.crdt.ByteArrays;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.protocol.step.Effect;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -126,9 +127,14 @@ final class LookupCache {
     }
 
     /** An open-addressing table. Each key is adjacent to its values for locality, and never changes its slot. */
-    private static final class Table extends AtomicReferenceArray<@Nullable Object> {
+    private static final class Table {
 
-        private static final long serialVersionUID = 1;
+        private static final VarHandle SLOTS = MethodHandles.arrayElementVarHandle(Object[].class);
+        private static final int SEGMENT_BITS = 13;
+        private static final int SEGMENT_MASK = (1 << SEGMENT_BITS) - 1;
+
+        /** One large array would need contiguous free heap, which G1 may not find when the state is at its budget. */
+        private final Object[][] segments;
 
         private final int capacity;
         private final AtomicInteger claimed = new AtomicInteger();
@@ -137,8 +143,21 @@ final class LookupCache {
         private volatile boolean isUsed;
 
         Table(int capacity) {
-            super(2 * capacity);
+            int segmentLength = Math.min(2 * capacity, SEGMENT_MASK + 1);
+            this.segments = new Object[2 * capacity / segmentLength][segmentLength];
             this.capacity = capacity;
+        }
+
+        @Nullable Object get(int slot) {
+            return SLOTS.getVolatile(segments[slot >>> SEGMENT_BITS], slot & SEGMENT_MASK);
+        }
+
+        void setRelease(int slot, Object value) {
+            SLOTS.setRelease(segments[slot >>> SEGMENT_BITS], slot & SEGMENT_MASK, value);
+        }
+
+        boolean compareAndSet(int slot, @Nullable Object expected, Object value) {
+            return SLOTS.compareAndSet(segments[slot >>> SEGMENT_BITS], slot & SEGMENT_MASK, expected, value);
         }
 
         boolean isFull() {
