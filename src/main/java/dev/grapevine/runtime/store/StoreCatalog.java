@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class StoreCatalog {
 
     /** The heap of a store without its entries: its replica, its anti-entropy state, its view and its handle. */
-    static final int STORE_BYTES = 4096;
+    static final int STORE_BYTES = 4608;
 
     /** The library's own stores, which are not listed, dropped or refused a write. */
     private static final List<String> INTERNAL = List.of(
