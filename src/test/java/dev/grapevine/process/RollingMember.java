@@ -92,7 +92,7 @@ final class RollingMember {
     /** How many members have shown a certificate; as {@link #PLAIN}, it is told up to a second late. */
     static final String SECURED = "secured";
 
-    /** 1 if a member with TLS is ready, else 0. */
+    /** 1 if the member is ready, else 0. */
     static final String READY = "ready";
 
     /** How many connections a member with TLS has counted as refused. */
@@ -201,8 +201,6 @@ final class RollingMember {
     private Map<String, Long> links() {
         TlsStatus status = node.currentTls().orElseThrow();
         return Map.of(
-                READY,
-                node.currentFilling().isReady() ? 1L : 0L,
                 REFUSED,
                 status.refused().values().stream().mapToLong(Long::longValue).sum(),
                 PLAIN,
@@ -340,6 +338,7 @@ final class RollingMember {
                 .forEach(key -> account.merge(ENTRIES + key.substring(0, key.indexOf('/')), 1L, Long::sum));
         account.put(CONTENT, (long) entries.hashCode());
         account.put(LIVES, node.counter(LIVES).value());
+        account.put(READY, node.initialSync().isReady() ? 1L : 0L);
         account.put(HEALTHY, isHealthy() ? 1L : 0L);
         if (System.getProperty(TLS) != null) {
             account.putAll(links());
