@@ -61,6 +61,10 @@ final class PeerCoordinator implements RelayRouter.Listener {
                 .estimate(peer, cores.topics.hasSilentMembers() || cores.tailLoss.hasJustRefuted(now.nanos()), now);
         Long hiddenSince = cores.topics.starts().hiddenSince(peer, peers.status(peer) == null, now);
         cores.swim.linkUp(up.peer(), up.dialled() != null, now, cores.fromSwim);
+        Long startedAt = cores.topics.starts().startOf(peer);
+        if (startedAt != null) {
+            cores.swim.recordStart(peer, startedAt);
+        }
         if (hiddenSince != null) {
             cores.swim.metLate(peer, hiddenSince, now, cores.fromSwim);
             cores.tailLoss.metLate(now.nanos());

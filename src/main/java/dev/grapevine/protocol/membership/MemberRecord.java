@@ -42,6 +42,9 @@ final class MemberRecord {
     /** When it was first suspected or removed, until it has been told of the members that it may have missed. */
     long absentSince = NOT_ABSENT;
 
+    /** The earliest estimate of its start on this node's clock, or null if no handshake has given one. */
+    @Nullable Long startedAt;
+
     /** Links in the table's list of tombstones. */
     @Nullable MemberRecord older;
 

@@ -126,7 +126,17 @@ final class RumorHandler {
             return;
         }
         peer.absentSince = MemberRecord.NOT_ABSENT;
-        sendTombstones(peer.origin, since - UNNOTICED_NANOS, peer.origin.epoch(), step);
+        long cutOffAt = since - UNNOTICED_NANOS;
+        // By the epochs alone, a peer with a slow clock would report members that ended before it started.
+        long from = peer.startedAt != null && peer.startedAt - cutOffAt > 0 ? peer.startedAt : cutOffAt;
+        sendTombstones(peer.origin, from, peer.origin.epoch(), step);
+    }
+
+    void recordStart(Origin peer, long startedAt) {
+        MemberRecord record = table.get(peer);
+        if (record != null && record.met && (record.startedAt == null || startedAt - record.startedAt < 0)) {
+            record.startedAt = startedAt;
+        }
     }
 
     void metLate(Origin peer, long startedAt, Step step) {

@@ -353,6 +353,11 @@ public final class SwimCore implements MemberView {
         sender.flush(step);
     }
 
+    /** Records when a linked peer started, on this node's clock. */
+    public void recordStart(Origin peer, long startedAt) {
+        rumorHandler.recordStart(peer, startedAt);
+    }
+
     /** Exchanges tombstones with a linked peer that a partition has hidden since it started, at the given time. */
     public void metLate(Origin peer, long startedAt, Time now, Effects out) {
         rumorHandler.metLate(peer, startedAt, beginStep(now, out));

@@ -59,6 +59,23 @@ class MissedMemberTest {
         assertThat(script.linkUp(absent)).contains(notice);
     }
 
+    @Test
+    void aPeerWithASlowClockReceivesNoTombstoneFromBeforeItsStart() {
+        endMembersDuringASuspicion();
+        script.core.recordStart(absent.origin(), script.now().nanos() + 1);
+
+        assertThat(script.gossip(absent, alive(absent, 1))).doesNotContain(notice);
+    }
+
+    @Test
+    void aDelayedHandshakeDoesNotHideTombstonesFromAfterTheStart() {
+        script.core.recordStart(absent.origin(), script.now().nanos());
+        endMembersDuringASuspicion();
+        script.core.recordStart(absent.origin(), script.now().nanos() + 1);
+
+        assertThat(script.gossip(absent, alive(absent, 1))).contains(notice);
+    }
+
     private void endMembersDuringASuspicion() {
         script.gossip(witness, suspect(absent, 0, witness, Evidence.SILENCE));
         script.gossip(witness, alive(older, 0), alive(younger, 0));
