@@ -16,8 +16,8 @@ import reactor.core.publisher.Flux;
  * <p>Each matching topic keeps the guarantees of {@link Topic}, and each {@link Message} and {@link Gap} names its
  * topic. A gap that may concern any of the topics is open-ended and names the pattern. See {@code docs/guide/patterns-and-headers.md}.
  *
- * <p>No pattern matches {@code spring.events}, {@code springCloudBus}, {@code grapevine.stomp} or a name that
- * starts with {@code grapevine.cache.}. In topic names, the wildcard characters are ordinary text, and a wildcard also matches an
+ * <p>No pattern matches {@code spring.events}, {@code springCloudBus} or a name that starts with
+ * {@code grapevine.cache.}. In topic names, the wildcard characters are ordinary text, and a wildcard also matches an
  * empty token.
  *
  * <p>{@link Start#RETAINED} replays all matching topics except causal ones. Live messages wait about one round trip per

@@ -49,12 +49,9 @@ public final class PatternSyntax {
         return at == topic.length() && !isInternal(topic);
     }
 
-    /** The topics of shared caches, Spring events and STOMP have formats of their own, so no pattern matches them. */
+    /** The topics of shared caches and Spring events have formats of their own, so no pattern matches them. */
     static boolean isInternal(String topic) {
-        return topic.startsWith("grapevine.cache.")
-                || topic.equals("spring.events")
-                || topic.equals("springCloudBus")
-                || topic.equals("grapevine.stomp");
+        return topic.startsWith("grapevine.cache.") || topic.equals("spring.events") || topic.equals("springCloudBus");
     }
 
     static String[] tokens(String name) {

@@ -33,6 +33,9 @@ record BrokerBridge(
         StompSender sender,
         StompCounts counts) {
 
+    /** No pattern matches this prefix in any release, so an application's wildcard never receives users' messages. */
+    static final String TOPIC = "grapevine.cache.spring.stomp";
+
     /** Subscribes to the channels for good, since an ordered session counts their handlers once, and returns the start. */
     Mono<Void> connect(Grapevine node) {
         for (String prefix : localPrefixes) {
@@ -45,7 +48,7 @@ record BrokerBridge(
                                 + prefix + "'");
             }
         }
-        Topic<Bytes> topic = node.topic("grapevine.stomp", Codecs.bytes())
+        Topic<Bytes> topic = node.topic(TOPIC, Codecs.bytes())
                 .with(SubscriberOptions.defaults().withOwnMessages(false));
         broker.getClientInboundChannel().subscribe(message -> forward(message, true, topic));
         broker.getBrokerChannel().subscribe(message -> forward(message, false, topic));

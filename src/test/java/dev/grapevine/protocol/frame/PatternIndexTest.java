@@ -35,7 +35,7 @@ class PatternIndexTest {
         "a.b, a.*, false",
         ">, grapevine.cache.users, false",
         "spring.*, spring.events, false",
-        ">, grapevine.stomp, false",
+        ">, grapevine.stomp, true",
         "*, springCloudBus, false"
     })
     void aStarMatchesOneTokenAndAnAngleTheRest(String pattern, String topic, boolean matches) {

@@ -30,8 +30,8 @@ class BrokerBridgeTest {
                 counts);
         Origin publisher = new Origin(new MemberId(1, 1), 1);
 
-        bridge.receive(new Gap<>("grapevine.stomp", publisher, Priority.NORMAL, 3, 9, Gap.Reason.OVERFLOW));
-        bridge.receive(new Gap<>("grapevine.stomp", publisher, Priority.NORMAL, 10, 9, Gap.Reason.LOST));
+        bridge.receive(new Gap<>(BrokerBridge.TOPIC, publisher, Priority.NORMAL, 3, 9, Gap.Reason.OVERFLOW));
+        bridge.receive(new Gap<>(BrokerBridge.TOPIC, publisher, Priority.NORMAL, 10, 9, Gap.Reason.LOST));
 
         assertThat(counts.get(Outcome.LOST)).isEqualTo(7);
         assertThat(counts.get(Outcome.POSSIBLY_LOST)).isOne();

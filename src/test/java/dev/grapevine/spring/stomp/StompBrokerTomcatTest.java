@@ -31,6 +31,7 @@ import org.springframework.util.MimeTypeUtils;
 import org.springframework.web.socket.CloseStatus;
 import org.springframework.web.socket.messaging.SessionConnectedEvent;
 import org.springframework.web.socket.messaging.SessionDisconnectEvent;
+import reactor.test.StepVerifier;
 
 /** Real clients of two instances. A last message "end" shows that nothing else was on its way. */
 @NullMarked
@@ -297,9 +298,25 @@ class StompBrokerTomcatTest {
     }
 
     @Test
+    void aWildcardSubscriberReceivesNoStompMessages() {
+        ChatClient there = connect(b, null, ROOM);
+
+        StepVerifier.create(a.node().matching(">", Codecs.bytes()).messages().map(message -> message.topic()))
+                .then(() -> {
+                    b.template().convertAndSend(ROOM, "private");
+                    a.template().convertAndSend(ROOM, "private");
+                    assertThat(List.of(there.next(), there.next())).containsOnly("private");
+                    a.node().topic("orders", Codecs.utf8()).publish("public").block(Await.PATIENCE);
+                })
+                .expectNext("orders")
+                .thenCancel()
+                .verify(Await.PATIENCE);
+    }
+
+    @Test
     void malformedMessagesAndSessionsAreCountedAndSkipped() {
         ChatClient there = connect(b, null, ROOM);
-        Topic<Bytes> topic = a.node().topic("grapevine.stomp", Codecs.bytes());
+        Topic<Bytes> topic = a.node().topic("grapevine.cache.spring.stomp", Codecs.bytes());
         Presence<Bytes, Bytes> sessions = a.node().presence("spring.stomp.sessions", Codecs.bytes(), Codecs.bytes());
 
         topic.publish(Bytes.wrap(new byte[] {2})).block(Await.PATIENCE);
