@@ -74,6 +74,13 @@ final class RollingAccounts {
         }
     }
 
+    /** Waits for each member's initial sync. Its removals wait for that too, and its expected entries count them as done. */
+    static void awaitReady(Collection<MemberProcess> members, Duration patience) throws InterruptedException {
+        for (MemberProcess member : members) {
+            awaitAccount(member, Map.of(RollingMember.READY, 1L), patience);
+        }
+    }
+
     /** Waits until the maps of all of these are equal; their accounts. */
     static List<Map<String, Long>> awaitEqualMaps(Collection<MemberProcess> members, Duration patience)
             throws InterruptedException {

@@ -97,9 +97,10 @@ class RollingUpgradeProcessTest {
         entries.put(written, published.get(written));
     }
 
-    /** Waits until everybody sees and hears everybody, and has what those wrote that have ended. */
+    /** Waits until everybody is ready, sees and hears everybody, and has what those wrote that have ended. */
     private void awaitTogether() throws InterruptedException {
         cluster.awaitAgreed(SETTLED);
+        RollingAccounts.awaitReady(cluster.members.values(), SETTLED);
         awaitAllHave(published(RollingMember.PUBLISHED));
     }
 

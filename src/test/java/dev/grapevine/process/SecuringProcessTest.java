@@ -121,8 +121,6 @@ class SecuringProcessTest {
 
     /** Stops a member amid its work and starts another in its place; nobody else misses anything of those that were there. */
     private void replace(String before, int place, String after, Tls.@Nullable Mode mode) throws Exception {
-        // A stop before the initial sync would fail the removals that wait for it.
-        RollingAccounts.awaitAccount(cluster.members.get(before + place), Map.of(RollingMember.READY, 1L), SETTLED);
         Map<String, Long> published = answers(RollingMember.PUBLISHED);
         MemberProcess leaving = cluster.members.remove(before + place);
         Map<String, Map<String, Long>> missed = missed(cluster.members, published);
@@ -152,9 +150,10 @@ class SecuringProcessTest {
         return missed;
     }
 
-    /** Waits until everybody sees and hears everybody, and has what those wrote that have ended. */
+    /** Waits until everybody is ready, sees and hears everybody, and has what those wrote that have ended. */
     private void awaitTogether() throws InterruptedException {
         cluster.awaitAgreed(SETTLED);
+        RollingAccounts.awaitReady(cluster.members.values(), SETTLED);
         Map<String, Long> published = answers(RollingMember.PUBLISHED);
         published.putAll(entries);
         awaitAllHave(published);
