@@ -98,7 +98,10 @@ final class RollingMember {
     /** How many connections a member with TLS has counted as refused. */
     static final String REFUSED = "refused";
 
-    /** How many connections and frames it has rejected, except for the second link of a simultaneous dial. */
+    /**
+     * How many connections and frames it has rejected, except for the second link of a simultaneous dial; followed by a
+     * reason, how many for it.
+     */
     static final String REJECTED = "rejected";
 
     /** 1 if it reports no isolation, flapping or divergence, else 0. */
@@ -109,8 +112,11 @@ final class RollingMember {
     private static final int LARGE_EVERY = 10;
     private static final String LARGE = " ".repeat(100_000);
 
-    /** Less than is written, so that newcomers are sent the state and not only operations. */
-    private static final int LOG_BYTES = 4 << 10;
+    /**
+     * Less than each member's first write, so that newcomers are sent the state and not only operations. It also limits the
+     * live writes that a newcomer buffers until then, so a much smaller log makes a slow newcomer count rejections.
+     */
+    private static final int LOG_BYTES = 96 << 10;
 
     private final Grapevine node;
     private final Topic<String> small;
@@ -151,6 +157,7 @@ final class RollingMember {
         RollingMember member = new RollingMember(node, seen);
         node.start().block(PATIENCE);
         node.counter(LIVES).add(1).block(PATIENCE);
+        member.map.put("first of " + args[0], LARGE).block(PATIENCE);
         member.run();
         Runtime.getRuntime().halt(0);
     }
@@ -161,13 +168,13 @@ final class RollingMember {
         private final LongAdder transferred = new LongAdder();
         private final LongAdder linked = new LongAdder();
         private final LongAdder unlinked = new LongAdder();
-        private final LongAdder rejected = new LongAdder();
+        private final Map<String, Long> rejected = new ConcurrentSkipListMap<>();
         private int links;
 
         @Override
         public void rejected(RejectReason reason, String detail) {
             if (reason != RejectReason.DUPLICATE_LINK) {
-                rejected.increment();
+                rejected.merge(REJECTED + ":" + reason, 1L, Long::sum);
             }
         }
 
@@ -347,7 +354,10 @@ final class RollingMember {
         account.putAll(missed);
         account.put(MISSED, missed.values().stream().mapToLong(Long::longValue).sum());
         account.put(TRANSFERRED, seen.transferred.sum());
-        account.put(REJECTED, seen.rejected.sum());
+        account.putAll(seen.rejected);
+        account.put(
+                REJECTED,
+                seen.rejected.values().stream().mapToLong(Long::longValue).sum());
         account.put(LINKED, seen.linked.sum());
         account.put(UNLINKED, seen.unlinked.sum());
         return account;
