@@ -16,10 +16,8 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.session.Session;
 import reactor.core.publisher.Flux;
@@ -47,7 +45,7 @@ final class SessionStore {
     private final ReplicatedMap<String, SessionFamily> visible;
     private final ReadLease lease;
     private final SessionIndex index = new SessionIndex();
-    private final Map<String, List<Runnable>> watchers = new ConcurrentHashMap<>();
+    private final KeyWatchers watchers = new KeyWatchers();
     private final SessionEvents events;
     private final ClusterSession.Context context;
     private final LongSupplier clock;
@@ -102,7 +100,7 @@ final class SessionStore {
     private void refresh(String key) {
         try {
             index.refresh(key, local::get);
-            watchers.getOrDefault(key, List.of()).forEach(Runnable::run);
+            watchers.onChange(key);
         } catch (UnreadableEntryException reportedByTheMap) {
             // A request that needs this session gets 503.
         }
@@ -228,22 +226,9 @@ final class SessionStore {
     Mono<Void> whenEnded(String id) {
         String key = SessionIds.key(id);
         SessionFamily before = local.get(key);
-        return Mono.create(sink -> {
-            Runnable check = () -> {
-                SessionFamily now = local.get(key);
-                if (before == null || now == null || now.isDeleted() || now.logouts() != before.logouts()) {
-                    sink.success();
-                }
-            };
-            // A subscription to the key's changes would make every write visit every open socket.
-            watchers.merge(key, List.of(check), (some, more) -> Stream.concat(some.stream(), more.stream())
-                    .toList());
-            sink.onDispose(() -> watchers.computeIfPresent(
-                    key,
-                    (same, all) -> all.size() == 1
-                            ? null
-                            : all.stream().filter(other -> !other.equals(check)).toList()));
-            check.run();
+        return watchers.when(key, () -> {
+            SessionFamily now = local.get(key);
+            return before == null || now == null || now.isDeleted() || now.logouts() != before.logouts();
         });
     }
 
