@@ -7,6 +7,7 @@ import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.GrapevineProperties;
 import dev.grapevine.spring.support.DaemonPools;
 import dev.grapevine.spring.support.ManagedNode;
+import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.UnquotingBindHandler;
 import jakarta.servlet.DispatcherType;
 import jakarta.servlet.Filter;
@@ -50,7 +51,7 @@ import reactor.core.scheduler.Scheduler;
             "org.springframework.boot.session.jdbc.autoconfigure.JdbcSessionAutoConfiguration",
             "org.springframework.boot.webflux.autoconfigure.WebFluxAutoConfiguration"
         })
-@Conditional(OnSessionsEnabled.class)
+@Conditional({OnEnabled.class, OnSessionsEnabled.class})
 @ConditionalOnWebApplication
 @EnableConfigurationProperties(GrapevineSessionProperties.class)
 @Import({DaemonPools.class, ManagedNode.class})

@@ -1,5 +1,6 @@
 package dev.grapevine.spring.session;
 
+import dev.grapevine.spring.support.OnEnabled;
 import java.util.Map;
 import org.springframework.boot.EnvironmentPostProcessor;
 import org.springframework.boot.SpringApplication;
@@ -11,7 +12,8 @@ final class SessionsEndpointDefault implements EnvironmentPostProcessor {
 
     @Override
     public void postProcessEnvironment(ConfigurableEnvironment environment, SpringApplication application) {
-        if (OnSessionsEnabled.isOn(environment)
+        if (!OnEnabled.isOff(environment)
+                && OnSessionsEnabled.isOn(environment)
                 && !environment.containsProperty("management.endpoint.sessions.enabled")) {
             environment
                     .getPropertySources()

@@ -59,7 +59,9 @@ class GrapevineStompAutoConfiguration {
         @Override
         public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
             String value = PropertyText.text(context.getEnvironment().getProperty("grapevine.stomp.enabled"));
-            return value.isEmpty() ? ConditionOutcome.noMatch("not set") : super.getMatchOutcome(context, metadata);
+            return value.isEmpty()
+                    ? ConditionOutcome.noMatch("'grapevine.stomp.enabled' is off")
+                    : super.getMatchOutcome(context, metadata);
         }
     }
 

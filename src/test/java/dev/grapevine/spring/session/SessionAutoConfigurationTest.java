@@ -185,4 +185,14 @@ class SessionAutoConfigurationTest {
         assertThat(on.getProperty(ACCESS)).isEqualTo("none");
         assertThat(on.withProperty(ACCESS, "read-only").getProperty(ACCESS)).isEqualTo("read-only");
     }
+
+    @Test
+    void aDisabledNodeLeavesTheActuatorsSessionsEndpointAlone() {
+        MockEnvironment environment = new MockEnvironment()
+                .withProperty("grapevine.sessions.enabled", "true")
+                .withProperty("grapevine.enabled", "false");
+        new SessionsEndpointDefault().postProcessEnvironment(environment, new SpringApplication());
+
+        assertThat(environment.getProperty(ACCESS)).isNull();
+    }
 }

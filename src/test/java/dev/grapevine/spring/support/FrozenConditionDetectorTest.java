@@ -56,6 +56,8 @@ class FrozenConditionDetectorTest {
                 "grapevine.caches=prices",
                 "grapevine.backup.path=backups",
                 "grapevine.enabled=false",
+                "grapevine.sessions.enabled=true",
+                "grapevine.stomp.enabled=true",
                 "grapevine.streams.client.enabled='off'",
                 "management.health.grapevine.enabled=false",
                 "management.endpoint.grapevinetasks.access=unrestricted",
@@ -79,6 +81,21 @@ class FrozenConditionDetectorTest {
 
         assertThat(start("grapevine.enabled=false")).isEmpty();
         assertThat(start()).singleElement().asString().contains("'grapevine.enabled' is on");
+    }
+
+    @Test
+    void anAdapterThatWasEnabledOnlyAtBuildTimeIsReported() throws Exception {
+        String sessions = "grapevine.sessions.enabled=true";
+        String stomp = "grapevine.stomp.enabled=true";
+        process(sessions, stomp);
+
+        assertThat(start(sessions, stomp)).isEmpty();
+        assertThat(start(stomp)).singleElement().asString().contains("'grapevine.sessions.enabled' is off");
+        assertThat(start(sessions)).singleElement().asString().contains("'grapevine.stomp.enabled' is off");
+        assertThat(start(sessions, stomp, "grapevine.enabled=false"))
+                .singleElement()
+                .asString()
+                .contains("'grapevine.enabled' is off");
     }
 
     /** Evaluates an application's conditions, but generates no code for its beans, which takes long to compile. */
