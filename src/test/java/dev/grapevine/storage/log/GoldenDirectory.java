@@ -35,7 +35,10 @@ public enum GoldenDirectory {
      * The fields that 55264a45 added. Of five members, one left, one was retired, and one was restarted during six
      * attempts of a job. The directory was copied at 00:04:43, while its owner held 270 locks and ran a task.
      */
-    RELEASE_0_5("release-0.5.0");
+    RELEASE_0_5("release-0.5.0"),
+
+    /** HTTP sessions, written by 52302d42: two logins, a guest and two logouts, on three members within the first second. */
+    RELEASE_0_6("release-0.6.0");
 
     private final String folder;
 
