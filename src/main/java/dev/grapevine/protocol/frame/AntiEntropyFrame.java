@@ -182,7 +182,7 @@ public sealed interface AntiEntropyFrame extends Frame
      * @param recovering whether the sender may lack writes that a majority confirmed before it started
      * @param knowsOnlyVoters whether the sender knows of no member that could take the voter slot of the receiver. Set only
      *     if the receiver has left
-     * @param isTwinEmpty whether the sender has applied nothing to the other store of the same map; 0.5.0 never sets it
+     * @param isTwinEmpty whether the sender has applied nothing to the other store of the same map
      */
     record Applied(
             String store,
@@ -406,7 +406,7 @@ public sealed interface AntiEntropyFrame extends Frame
      *
      * @param store the smallest name wanted
      * @param emptiedSum a hash of the sender's emptied stores; a receiver with the same hash omits its own
-     * @param readsIdleSummaries whether the sender knows {@link IdleSummary}, which 0.5.0 does not
+     * @param readsIdleSummaries sent as true and ignored; without it, 0.6.0 sends no {@link IdleSummary}
      */
     record InventoryQuery(String store, long emptiedSum, boolean readsIdleSummaries) implements AntiEntropyFrame {
         /** Sorts before or equal to every name. */

@@ -7,7 +7,6 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.IdleSummary;
 import dev.grapevine.protocol.frame.Lane;
-import dev.grapevine.protocol.peer.PeerView;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.ProtocolEvent;
@@ -28,34 +27,20 @@ import java.util.random.RandomGenerator;
 final class IdleStoreSync {
 
     private final StoreRegistry stores;
-    private final PeerView peers;
     private final List<Origin> links;
     private final RandomGenerator random;
     private final long interval;
-    /** The linked peers that read summaries. Members of 0.5.0 do not, and drop them as relays. */
-    private final Set<Origin> readers = new HashSet<>();
 
     private String cursor = "";
     private long nextAt;
 
     IdleStoreSync(
-            StoreRegistry stores, PeerView peers, AntiEntropySettings settings, RandomGenerator random, Time now) {
+            StoreRegistry stores, List<Origin> links, AntiEntropySettings settings, RandomGenerator random, Time now) {
         this.stores = stores;
-        this.peers = peers;
-        this.links = peers.reachable();
+        this.links = links;
         this.random = random;
         this.interval = settings.maxSyncInterval().toNanos();
         this.nextAt = now.nanos();
-    }
-
-    void addReader(Origin peer) {
-        if (links.contains(peer)) {
-            readers.add(peer);
-        }
-    }
-
-    void linkDown(Origin peer) {
-        readers.remove(peer);
     }
 
     void tick(Time now, Effects out) {
@@ -88,7 +73,7 @@ final class IdleStoreSync {
                 except.add(store.name());
             }
         }
-        if (idle.size() > 1 && readers.contains(peer) && !peers.isRelayed(peer)) {
+        if (idle.size() > 1) {
             String last = idle.get(idle.size() - 1).name();
             out.add(new Effect.Send(
                     peer, Lane.DATA, new IdleSummary(idle.get(0).name(), last, except, hash(idle), false)));

@@ -40,29 +40,18 @@ class IdleStoresTest {
     }
 
     @Test
-    void aPeerOfTheLastReleaseStillGetsADigestOfEachStore() {
-        run(idleMember(), 14);
-        assertThat(sent(effects, IdleSummary.class)).isEmpty();
-        assertThat(sent(effects, StoreDigest.class))
-                .extracting(StoreDigest::store)
-                .containsOnly("a", "b", "c");
-    }
-
-    @Test
-    void aRelayedPeerGetsDigestsBecauseItsRelayMayDropSummaries() {
+    void linkedAndRelayedPeersGetSummariesInsteadOfDigests() {
         Fixture at = idleMember();
-        at.receive(PEER, new InventoryQuery(InventoryQuery.FIRST, 0, true));
         run(at, 14);
         assertThat(sent(effects, IdleSummary.class)).isNotEmpty();
+        assertThat(sent(effects, StoreDigest.class)).isEmpty();
         effects.clear();
 
         at.cluster.table.openRoute(at.cluster.table.member(PEER));
         run(at, 14);
 
-        assertThat(sent(effects, IdleSummary.class)).isEmpty();
-        assertThat(sent(effects, StoreDigest.class))
-                .extracting(StoreDigest::store)
-                .containsOnly("a", "b", "c");
+        assertThat(sent(effects, IdleSummary.class)).isNotEmpty();
+        assertThat(sent(effects, StoreDigest.class)).isEmpty();
     }
 
     @Test
@@ -127,7 +116,6 @@ class IdleStoresTest {
         Fixture at = new Fixture(AntiEntropySettings.DEFAULT);
         List.of("a", "b", "c").forEach(store -> at.core.write(store, bytes("k"), bytes("v"), at.now, effect -> {}));
         at.linkUp(PEER);
-        at.receive(PEER, new InventoryQuery(InventoryQuery.FIRST, 0, false));
         at.receive(PEER, new Inventory(InventoryQuery.FIRST, null, false, 2, List.of()));
         run(at, 30);
         effects.clear();
