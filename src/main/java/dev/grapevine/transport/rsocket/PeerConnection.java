@@ -211,7 +211,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     void close(LinkLoss cause) {
         onLoop(() -> {
             end.markClosed(cause);
-            var unused = channel.close();
+            var unused = (end.refusal() == null ? tls.closer() : channel).close();
         });
     }
 

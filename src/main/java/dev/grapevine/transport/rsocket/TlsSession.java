@@ -10,6 +10,7 @@ import dev.grapevine.transport.rsocket.tls.TlsFailure;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundInvoker;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
@@ -160,6 +161,17 @@ final class TlsSession {
             untrusted(cause instanceof SSLException ? cause : Objects.requireNonNull(cause.getCause()));
         }
         return isTlsFailure;
+    }
+
+    /**
+     * Returns where to close the connection. An abandoned handshake ends without TLS's alert: that would be plaintext,
+     * which a peer that resumes from a pause fails to decrypt, and reports as a TLS failure.
+     */
+    ChannelOutboundInvoker closer() {
+        return channel.pipeline().get(HANDLER) instanceof SslHandler handler
+                        && !handler.handshakeFuture().isSuccess()
+                ? channel.pipeline().context(handler)
+                : channel;
     }
 
     /** Completes when the TLS handshake has succeeded or failed. */

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -46,6 +47,29 @@ class TlsHandshakeTest {
                 assertThat(socket.getInputStream().readAllBytes()).isEmpty();
                 assertThat(hasty.rejections).isEmpty();
             }
+        }
+    }
+
+    @Test
+    void aDialThatTimesOutDuringAPauseIsNoTlsFailure() {
+        try (Node paused = Node.secured("paused", LinkLimits.DEFAULT, TLS);
+                Node dialler = Node.secured("dialler", Node.limits(1 << 20, 32, 512, Duration.ofMillis(500)), TLS);
+                Node later = Node.secured("later", LinkLimits.DEFAULT, TLS)) {
+            later.dial(paused).close(); // loads the classes, so that the next hello leaves in time
+            Semaphore resume = new Semaphore(0);
+            paused.transport.scheduler().schedule(resume::acquireUninterruptibly);
+            try {
+                StepVerifier.create(dialler.endpoint.connect(paused.endpoint.address()))
+                        .expectErrorMatches(error -> error instanceof LinkRefusedException refused
+                                && refused.failure() == DialFailure.TIMEOUT)
+                        .verify(Node.PATIENCE);
+            } finally {
+                resume.release();
+            }
+
+            later.dial(paused); // follows the abandoned connection in the accept queue
+
+            assertThat(paused.details).isEmpty();
         }
     }
 
