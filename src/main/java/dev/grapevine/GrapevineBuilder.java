@@ -12,6 +12,7 @@ import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.SystemEnvironment;
+import dev.grapevine.runtime.link.AddressSelector;
 import dev.grapevine.runtime.link.LocalSeedRegistry;
 import dev.grapevine.runtime.node.NodeConfig;
 import dev.grapevine.runtime.node.ShutdownTimeouts;
@@ -149,9 +150,16 @@ public final class GrapevineBuilder {
      *
      * @param address {@code host:port}, or {@code host} for the bound port
      * @return this builder
+     * @throws IllegalArgumentException if the address is invalid, or a wildcard such as {@code 0.0.0.0}
      */
     public GrapevineBuilder advertise(String address) {
-        this.advertise = Address.parse(address, 0);
+        Address parsed = Address.parse(address, 0);
+        if (AddressSelector.isWildcard(parsed.host())) {
+            throw new IllegalArgumentException(
+                    "advertise must be an address at which other members reach this one, but was the wildcard '"
+                            + address + "'. Leave it unset to select one automatically; a wildcard belongs in bind.");
+        }
+        this.advertise = parsed;
         return this;
     }
 

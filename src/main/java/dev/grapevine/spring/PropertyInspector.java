@@ -46,6 +46,10 @@ final class PropertyInspector {
     private static final Pattern SERVICE_LINK =
             Pattern.compile(".*\\.(service\\.(host|port).*|port[.\\[]\\d.*|port=\\w+://.*)");
 
+    /** The properties that mean the same in any group. Others, like {@code enabled}, belong to another feature there. */
+    private static final Pattern REGROUPABLE = Pattern.compile(
+            "grapevine\\.(seeds|advertise|zone|\\w+-[\\w-]+|(membership|links|gossip|topics|maps)\\..*)");
+
     private static final Pattern NOISE = Pattern.compile("^spring|[^a-z0-9]");
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([\\w.-]+)");
     private static final Pattern VARIABLE = Pattern.compile("\\$\\([\\w.-]+\\)|\\$[A-Z][A-Z0-9_]+\\b");
@@ -158,6 +162,7 @@ final class PropertyInspector {
         String written = letters(name.toString());
         int maxEdits = written.length() < "grapevine".length() + 6 ? 1 : 2;
         List<String> regrouped = types.keySet().stream()
+                .filter(REGROUPABLE.asMatchPredicate())
                 .filter(known -> letters(known).equals(withoutGroup(name.toString()))
                         || withoutGroup(known).equals(written))
                 .toList();
@@ -288,7 +293,7 @@ final class PropertyInspector {
 
     private static long bytes(String size) {
         try {
-            return DataSize.parse(size).toBytes();
+            return DataSize.parse(PropertyText.value(size, DataSize.class)).toBytes();
         } catch (IllegalArgumentException unsetOrInvalid) {
             return 0;
         }

@@ -132,6 +132,7 @@ class AllPropertiesTest {
         "workers, workers.enabled",
         "storage, storage.path",
         "caches.eviction-wait, eviction-wait",
+        "discovery.seeds, seeds",
         "probe-interval, membership.probe-interval"
     })
     void aNearMissIsReportedWithTheRightSpelling(String written, String right) {
@@ -146,6 +147,28 @@ class AllPropertiesTest {
     @ValueSource(strings = {"grapevine.colour", "grapevine.node"})
     void aNameThatResemblesNoPropertyGetsNoSuggestion(String name) {
         assertThat(warnings(file(Map.of(name, "1")))).singleElement().asString().doesNotContain("Write");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "tls.enabled",
+                "storage.enabled",
+                "metrics.enabled",
+                "tls.name",
+                "http.bind",
+                "heartbeat",
+                "mode",
+                "retry",
+                "grace-period",
+                "max-size",
+                "sync-timeout"
+            })
+    void aPropertyOfAnotherFeatureIsNotSuggested(String name) {
+        assertThat(warnings(file(Map.of("grapevine." + name, "1"))))
+                .singleElement()
+                .asString()
+                .doesNotContain("Write");
     }
 
     @Test

@@ -66,6 +66,25 @@ class AsWrittenTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"24MiB", "24 MiB", "24Mi", "24m", "24mb", "'24576 KiB'", "24MB"})
+    void sizesAndDurationsMayBeWrittenAsInTheManual(String size) {
+        try (ConfigurableApplicationContext context = run(
+                "GRAPEVINE_CLUSTER=orders",
+                "GRAPEVINE_NAME=5 m",
+                "GRAPEVINE_TOPICS_RETAINED=" + size,
+                "GRAPEVINE_STATE_BUDGET=" + size,
+                "GRAPEVINE_DRAIN_TIMEOUT=3 s",
+                "GRAPEVINE_MAPS_READYTIMEOUT=3 min")) {
+            GrapevineProperties properties = context.getBean(GrapevineProperties.class);
+            Grapevine node = context.getBean(Grapevine.class);
+
+            assertThat(properties.topics().retained().toBytes()).isEqualTo(24 << 20);
+            assertThat(properties.maps().readyTimeout()).hasMinutes(3);
+            assertThat(node.self().name()).isEqualTo("5 m");
+        }
+    }
+
     @Test
     void aTrailingCommaAndQuotesAroundTheSeedsDoNoHarm() {
         try (ConfigurableApplicationContext first = run("GRAPEVINE_CLUSTER=orders")) {
@@ -204,6 +223,8 @@ class AsWrittenTest {
                     GRAPEVINE_SEEDS=7946              | Write localhost:7946.
                     GRAPEVINE_SEEDS=:7947             | Write localhost:7947.
                     GRAPEVINE_BIND=7946               | Write 0.0.0.0:7946.
+                    GRAPEVINE_ADVERTISE=0.0.0.0       | Leave it unset
+                    GRAPEVINE_ADVERTISE=[::]:7946     | Leave it unset
                     GRAPEVINE_SEEDS=::1:7946          | Write [::1]:7946, or [::1:7946]
                     GRAPEVINE_SEEDS=1:2:3:4:5:6:7:8:7946 | Write [1:2:3:4:5:6:7:8]:7946
                     GRAPEVINE_SEED=orders-0:7946      | Write 'grapevine.seeds=orders-0:7946'.

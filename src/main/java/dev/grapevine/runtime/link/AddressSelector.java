@@ -131,8 +131,9 @@ public final class AddressSelector {
         return address.getHostAddress().replaceAll("%.*", "");
     }
 
-    private static boolean isWildcard(String host) {
-        return host.equals("0.0.0.0") || host.equals("::") || host.equals("0:0:0:0:0:0:0:0");
+    /** Returns whether a host stands for all local addresses, like {@code 0.0.0.0} and {@code ::}. */
+    public static boolean isWildcard(String host) {
+        return host.matches("[0.:]+");
     }
 
     private static List<InetAddress> routableAddresses() {

@@ -1,9 +1,12 @@
 package dev.grapevine.spring.support;
 
+import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.unit.DataSize;
 
 /**
  * Removes stray characters from property values: quotes kept by an env file, trailing spaces, an extra comma. They
@@ -24,6 +27,22 @@ public final class PropertyText {
      */
     public static String text(@Nullable String text) {
         return text == null ? "" : AROUND.matcher(text).replaceAll("");
+    }
+
+    /**
+     * Strips a value, and rewrites the unit of a size or duration as Spring reads it: {@code 512 MiB} becomes
+     * {@code 512MB}, which has the same bytes, and {@code 2 min} becomes {@code 2m}.
+     *
+     * @param text the raw value
+     * @param type the type of the property
+     * @return the value to convert
+     */
+    public static String value(String text, Class<?> type) {
+        String value = text(text);
+        if (type == DataSize.class) {
+            return value.toUpperCase(Locale.ROOT).replaceFirst("^(\\d+)\\h*([KMGT])I?B?$", "$1$2B");
+        }
+        return type == Duration.class ? value.replaceFirst("^(\\d+)\\h*(?:(m)in|(ms|[smhd]))$", "$1$2$3") : value;
     }
 
     /**

@@ -37,14 +37,14 @@ public final class UnquotingBindHandler extends AbstractBindHandler {
 
     /** Binds a property that belongs to no {@code @ConfigurationProperties} bean. */
     public static <T> BindResult<T> bind(Environment environment, String name, Class<T> type) {
-        return binder(environment).bind(name, type);
+        return binder(environment, type).bind(name, type);
     }
 
-    private static Binder binder(Environment environment) {
+    private static Binder binder(Environment environment, Class<?> type) {
         PlaceholdersResolver placeholders = new PropertySourcesPlaceholdersResolver(environment);
         return new Binder(
                 ConfigurationPropertySources.get(environment),
-                value -> unquote(placeholders.resolvePlaceholders(value)));
+                value -> unquote(placeholders.resolvePlaceholders(value), type));
     }
 
     /** The application's own beans are left alone, even if they use the same prefix. */
@@ -59,7 +59,7 @@ public final class UnquotingBindHandler extends AbstractBindHandler {
     @Override
     public @Nullable Object onSuccess(
             ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
-        Object value = isOurs && !METADATA.isAncestorOf(name) ? unquote(result) : result;
+        Object value = isOurs && !METADATA.isAncestorOf(name) ? unquote(result, String.class) : result;
         return value == null ? null : super.onSuccess(name, target, context, value);
     }
 
@@ -68,7 +68,7 @@ public final class UnquotingBindHandler extends AbstractBindHandler {
     public @Nullable Object onFailure(
             ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error) throws Exception {
         Object value = isOurs && error instanceof ConversionFailedException
-                ? binder(environment)
+                ? binder(environment, target.getType().toClass())
                         .bind(name, target, new IgnoreErrorsBindHandler())
                         .orElse(null)
                 : null;
@@ -77,10 +77,10 @@ public final class UnquotingBindHandler extends AbstractBindHandler {
                 : super.onSuccess(name, target, context, value);
     }
 
-    private static @Nullable Object unquote(@Nullable Object value) {
+    private static @Nullable Object unquote(@Nullable Object value, Class<?> type) {
         if (value instanceof List<?> list) {
-            return list.stream().map(UnquotingBindHandler::unquote).collect(Collectors.toCollection(ArrayList::new));
+            return list.stream().map(entry -> unquote(entry, type)).collect(Collectors.toCollection(ArrayList::new));
         }
-        return value instanceof String text ? PropertyText.text(text) : value;
+        return value instanceof String text ? PropertyText.value(text, type) : value;
     }
 }
