@@ -23,7 +23,8 @@ import reactor.core.scheduler.Scheduler;
  * <p>A member receives everything that is published after its {@code JOINED} event, even before its link is open. A
  * member that starts while it is partitioned receives what was published since it began to join, or a gap. This gap may
  * also count earlier messages. Over a relay, clock skew can shift that boundary by up to 30 s. A member that links
- * within 5 s of its start skips the earlier messages of a topic that fills {@code retainedBytes} within seconds.
+ * within 5 s of its start skips the earlier messages of a topic that fills {@code retainedBytes} within seconds. So does
+ * one whose first handshake is delayed, for any topic: delivery is promised only from {@code ready()}.
  *
  * <p>A member without subscribers mutes a busy topic, provided that the publisher's {@code retainedBytes} is at least
  * 1 MiB. A new subscription then takes up to three extra round trips to fetch its first messages. If these were evicted

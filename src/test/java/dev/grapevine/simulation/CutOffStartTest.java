@@ -129,6 +129,30 @@ class CutOffStartTest {
         assertThat(received).containsExactlyInAnyOrder("a", "a", "b", "b");
     }
 
+    @Test
+    void aJoinerOnALossyLinkReceivesEverythingThatIsPublishedOnceItIsReady() {
+        Seeds.run("CutOffStartTest", 200, seed -> {
+            int members = 1 + (int) (seed % 3);
+            SimulatedCluster cluster = start(members, NodeSettings.defaults(), seed);
+            cluster.grow(members + 1);
+            cluster.faults().lossyLink(members, 0.3);
+            List<Object> received = subscribe(cluster, members);
+            cluster.await(cluster.node(members).ready(), Duration.ofMinutes(3));
+            List<String> published =
+                    IntStream.range(0, 60).mapToObj(String::valueOf).toList();
+
+            for (int i = 0; i < published.size(); i++) {
+                cluster.await(
+                        cluster.node(i % members).topic("t", Codecs.utf8()).publish(published.get(i)), LIMIT);
+                cluster.advance(Duration.ofMillis(50));
+            }
+            cluster.heal();
+            cluster.advance(Duration.ofSeconds(30));
+
+            assertThat(received).containsAll(published);
+        });
+    }
+
     private static SimulatedCluster start(int members, NodeSettings settings, long seed) {
         SimulatedCluster cluster = SimulatedCluster.builder()
                 .members(members)
