@@ -94,6 +94,10 @@ public interface Grapevine extends AutoCloseable {
      * cache. That takes 10 s for a name that does not resolve, and 30 s for a case-sensitive source such as
      * {@code jdk.net.hosts.file}. An unreadable seed registry suspends {@code readyTimeout}.
      *
+     * <p>While the lookup of a seed times out, or the dial of an address that it lists, the node waits for
+     * {@code readyTimeout}. With {@code expectedMembers} above one, it waits for an answer or for a majority of that
+     * number instead. See {@link InitialSync#silentSeeds()}; a {@code readyGracePeriod} of zero skips this wait.
+     *
      * <p>Only outgoing dials count as refusals, and a seed of another cluster counts as unreachable. A refused node
      * still becomes ready if it links to a ready peer.
      *

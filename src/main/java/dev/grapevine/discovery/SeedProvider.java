@@ -37,6 +37,16 @@ public interface SeedProvider {
     }
 
     /**
+     * Returns whether the list also has the addresses of instances that are not running. Otherwise a starting node waits
+     * for a listed address that times out, because a firewall may hide its cluster.
+     *
+     * @return {@code false} by default, and {@code true} for {@link #of}
+     */
+    default boolean isFixed() {
+        return false;
+    }
+
+    /**
      * Returns a provider of a fixed list of seeds. Host names in the list are still resolved periodically.
      *
      * @param seeds the seeds
@@ -44,6 +54,16 @@ public interface SeedProvider {
      */
     static SeedProvider of(List<String> seeds) {
         List<String> named = List.copyOf(seeds);
-        return () -> Mono.just(named);
+        return new SeedProvider() {
+            @Override
+            public Mono<List<String>> seeds() {
+                return Mono.just(named);
+            }
+
+            @Override
+            public boolean isFixed() {
+                return true;
+            }
+        };
     }
 }

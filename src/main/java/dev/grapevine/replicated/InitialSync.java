@@ -28,8 +28,10 @@ public final class InitialSync {
 
     private final Filling progress;
     private final List<String> unmetConditions;
+    private final List<String> silentSeeds;
 
-    private InitialSync(Filling progress, List<String> unmetConditions) {
+    private InitialSync(Filling progress, List<String> unmetConditions, List<String> silentSeeds) {
+        this.silentSeeds = List.copyOf(silentSeeds);
         this.unmetConditions = List.copyOf(unmetConditions);
         this.progress = Objects.requireNonNull(progress, "progress");
     }
@@ -52,7 +54,19 @@ public final class InitialSync {
      * @return the same progress
      */
     public static InitialSync from(Filling progress, List<String> unmetConditions) {
-        return new InitialSync(progress, unmetConditions);
+        return from(progress, unmetConditions, List.of());
+    }
+
+    /**
+     * Like {@link #from(Filling, List)}, with the seeds that the node is waiting for.
+     *
+     * @param progress the progress
+     * @param unmetConditions the value of {@link #unmetConditions()}
+     * @param silentSeeds the value of {@link #silentSeeds()}
+     * @return the same progress
+     */
+    public static InitialSync from(Filling progress, List<String> unmetConditions, List<String> silentSeeds) {
+        return new InitialSync(progress, unmetConditions, silentSeeds);
     }
 
     /**
@@ -64,6 +78,15 @@ public final class InitialSync {
      */
     public List<String> unmetConditions() {
         return unmetConditions;
+    }
+
+    /**
+     * Explains the condition {@code seed-answer}. Like the conditions, {@link #equals} ignores the result.
+     *
+     * @return at most {@value Filling#MAX_MISSING} lookups and addresses that time out, for display only
+     */
+    public List<String> silentSeeds() {
+        return silentSeeds;
     }
 
     /** {@return the current stage} */

@@ -6,7 +6,7 @@ import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
-import java.util.List;
+import dev.grapevine.replicated.InitialSync;
 import org.springframework.boot.health.contributor.AbstractReactiveHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.Status;
@@ -31,6 +31,7 @@ import reactor.core.publisher.Mono;
  *
  * <ul>
  *   <li>{@code seeds}: {@code unreachable}, or {@code refused} with the reasons in {@code filling.missing}.
+ *   <li>{@code silentSeeds} and {@code remedy}, while the node waits for lookups or addresses that time out.
  *   <li>{@code filling}: the stage of the initial sync, the missing maps, and the entries received and expected.
  *   <li>The fields of {@link dev.grapevine.membership.NodeHealth}, which do not affect the status.
  *   <li>{@code plainLinks} and {@code certificateDaysLeft}, with TLS.
@@ -58,9 +59,15 @@ public final class GrapevineHealthIndicator extends AbstractReactiveHealthIndica
         NodeState state = grapevine.state();
         builder.withDetail("cluster", grapevine.cluster()).withDetail("state", state);
         grapevine.currentStorage().ifPresent(storage -> builder.withDetail("storage", storage));
-        List<String> unmet = grapevine.initialSync().unmetConditions();
-        if (!unmet.isEmpty()) {
-            builder.withDetail("unmetConditions", unmet);
+        InitialSync sync = grapevine.initialSync();
+        if (!sync.unmetConditions().isEmpty()) {
+            builder.withDetail("unmetConditions", sync.unmetConditions());
+        }
+        if (!sync.isReady() && !sync.silentSeeds().isEmpty()) {
+            builder.withDetail("silentSeeds", sync.silentSeeds())
+                    .withDetail(
+                            "remedy",
+                            "Check DNS, and that the port is open. To start without the cluster's data instead, set grapevine.maps.ready-grace-period=0s");
         }
         return switch (state) {
             case NEW, BOUND, LEFT -> Mono.just(builder.outOfService().build());

@@ -395,7 +395,7 @@ public record GrapevineProperties(
      *     holds. Applies once when the node leaves and again when it stops, where it restarts whenever the peer
      *     answers. Set to 0 to skip the wait.
      * @param readyGracePeriod Time for which startup looks for a ready peer before it assumes that this is the first
-     *     instance.
+     *     instance. Set to 0 to start even if the seeds time out, without the cluster's data.
      * @param readyWhenRefused Whether an instance that its cluster refuses (TLS, admission rule, version) starts
      *     without the cluster's data.
      */

@@ -40,8 +40,8 @@ final class GrapevineReadiness implements ApplicationRunner, Ordered {
     }
 
     /**
-     * Waits until the node is ready; there is no time limit while its cluster refuses it. Aborts the start if the node
-     * stops first.
+     * Waits until the node is ready; there may be no time limit while its cluster refuses it or is hidden. Aborts the
+     * start if the node stops first.
      */
     @Override
     public void run(ApplicationArguments arguments) {

@@ -192,7 +192,10 @@ class NamesakeSimulationTest {
             SimulatedSite site = new SimulatedSite(seed, 4);
             Deployment production = named(site, "production");
             site.partition(2);
-            production.start(0, 1, 2, 3);
+            site.list("production", 0, 1, 2, 3);
+            IntStream.range(0, 4).forEach(production::launch);
+            production.nodes.values().forEach(node -> assertThat(site.isReadyWithin(121_000, node))
+                    .isTrue());
             site.advance(60_000);
             site.heal();
             site.advance(15_000);

@@ -2,6 +2,7 @@ package dev.grapevine.simulation;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Address;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.RejectReason;
@@ -11,6 +12,7 @@ import dev.grapevine.simulation.network.SimulatedHost;
 import dev.grapevine.simulation.network.SimulatedTransport;
 import dev.grapevine.transport.Endpoint;
 import dev.grapevine.transport.Handshake;
+import dev.grapevine.transport.Link;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.Transport;
 import dev.grapevine.wire.Hello;
@@ -21,9 +23,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
@@ -40,6 +45,11 @@ final class SimulatedSite {
     /** Whether hellos lack their extension, as over a custom transport. */
     boolean omitsExtension;
 
+    /** How long lookups take to fail while the name server is paused, or null while it answers. */
+    @Nullable Duration resolverTimeout;
+
+    private final Map<Address, Supplier<Address>> balancers = new HashMap<>();
+
     SimulatedSite(long seed, int hosts) {
         context = new SimulationContext(seed, "run the test again", LinkLimits.DEFAULT, FrameCarrier.encoding());
         IntStream.range(0, hosts).forEach(i -> context.addHost());
@@ -48,6 +58,13 @@ final class SimulatedSite {
     /** Makes a name resolve to these hosts. */
     void list(String name, int... hosts) {
         records.put(name, IntStream.of(hosts).mapToObj(i -> host(i).address()).toList());
+    }
+
+    /** Returns a virtual address that forwards each connection to the host that is supplied for it. */
+    String balancer(IntSupplier backend) {
+        Address address = new Address("node-balancer" + balancers.size(), 7946);
+        balancers.put(address, () -> host(backend.getAsInt()).address());
+        return address.toString();
     }
 
     Grapevine start(int host, String... seeds) {
@@ -125,9 +142,76 @@ final class SimulatedSite {
         }
     }
 
+    /** The answer becomes available at {@code at}, and expires later. */
     private record Answer(List<Address> addresses, long at) {
         Duration ttl() {
             return Duration.ofSeconds(addresses.isEmpty() ? 10 : 30);
+        }
+    }
+
+    /** Hides from the dialler to which host a balancer has forwarded it. */
+    private record BalancedHandshake(Handshake delegate, Map<Address, Address> dialledAs) implements Handshake {
+        @Override
+        public Hello hello() {
+            return delegate.hello();
+        }
+
+        @Override
+        public Bytes extension(@Nullable Address dialled) {
+            return delegate.extension(dialledAs.get(dialled));
+        }
+
+        @Override
+        public @Nullable DialFailure judge(Hello remote, boolean dialled) {
+            return delegate.judge(remote, dialled);
+        }
+
+        @Override
+        public @Nullable DialFailure judge(Hello remote, Bytes extension, boolean dialled) {
+            return delegate.judge(remote, extension, dialled);
+        }
+
+        @Override
+        public void admitted(Bytes extension) {
+            delegate.admitted(extension);
+        }
+
+        @Override
+        public void rejected(RejectReason reason, String detail) {
+            delegate.rejected(reason, detail);
+        }
+    }
+
+    private final class BalancedEndpoint implements Endpoint {
+
+        private final Endpoint delegate;
+        private final Map<Address, Address> dialledAs;
+
+        BalancedEndpoint(Endpoint delegate, Map<Address, Address> dialledAs) {
+            this.dialledAs = dialledAs;
+            this.delegate = delegate;
+        }
+
+        @Override
+        public Address address() {
+            return delegate.address();
+        }
+
+        @Override
+        public Flux<Link> accepted() {
+            return delegate.accepted();
+        }
+
+        @Override
+        public Mono<Link> connect(Address address) {
+            Address backend = balancers.getOrDefault(address, () -> address).get();
+            dialledAs.put(backend, address);
+            return delegate.connect(backend);
+        }
+
+        @Override
+        public Mono<Void> close() {
+            return delegate.close();
         }
     }
 
@@ -146,7 +230,9 @@ final class SimulatedSite {
                     name,
                     (key, old) -> old != null && now - old.at() < old.ttl().toNanos()
                             ? old
-                            : new Answer(records.getOrDefault(name, List.of()), now));
+                            : resolverTimeout != null
+                                    ? new Answer(List.of(), now + resolverTimeout.toNanos())
+                                    : new Answer(records.getOrDefault(name, List.of()), now));
         }
 
         @Override
@@ -154,8 +240,12 @@ final class SimulatedSite {
             if (host.host().startsWith("node-")) {
                 return delegate.resolve(host);
             }
-            List<Address> found = answer(host.host()).addresses();
-            return found.isEmpty() ? Mono.error(new UnknownHostException(host.host())) : Mono.just(found);
+            Answer answer = answer(host.host());
+            Mono<List<Address>> result = answer.addresses().isEmpty()
+                    ? Mono.error(new UnknownHostException(host.host()))
+                    : Mono.just(answer.addresses());
+            long wait = answer.at() - context.scheduler().nanos();
+            return wait > 0 ? result.delaySubscription(Duration.ofNanos(wait), scheduler()) : result;
         }
 
         @Override
@@ -167,7 +257,11 @@ final class SimulatedSite {
 
         @Override
         public Mono<List<Address>> resolveService(String service) {
-            return Mono.fromSupplier(() -> records.get(service));
+            return resolverTimeout == null
+                    ? Mono.fromSupplier(() -> records.get(service))
+                            .filter(hosts -> !hosts.isEmpty())
+                            .switchIfEmpty(Mono.error(new UnknownHostException(service)))
+                    : Mono.delay(resolverTimeout, scheduler()).then(Mono.error(new UnknownHostException(service)));
         }
 
         @Override
@@ -187,7 +281,11 @@ final class SimulatedSite {
 
         @Override
         public Mono<Endpoint> bind(Address address, Handshake handshake) {
-            return delegate.bind(address, omitsExtension ? new BareHandshake(handshake) : handshake);
+            Map<Address, Address> dialledAs = new HashMap<>();
+            return delegate.bind(
+                            address,
+                            omitsExtension ? new BareHandshake(handshake) : new BalancedHandshake(handshake, dialledAs))
+                    .map(endpoint -> new BalancedEndpoint(endpoint, dialledAs));
         }
 
         @Override

@@ -32,7 +32,7 @@ import java.util.function.Consumer;
  * @param readyTimeout how long the initial sync may take after joining before the member reports ready anyway; default
  *     2 min
  * @param readyGracePeriod how long a starting node retries unreachable seeds, and waits to be dialled, before it
- *     concludes that it is the first instance; zero for a single attempt; default 5 s
+ *     concludes that it is the first instance; zero for a single attempt, even if it times out; default 5 s
  * @param readyWhenRefused whether a peer that refuses this node counts as merely unreachable, so that the node can
  *     become ready without the cluster's data; default false
  */

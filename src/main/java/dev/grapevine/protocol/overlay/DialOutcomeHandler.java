@@ -102,9 +102,11 @@ final class DialOutcomeHandler {
         target.refusal = isRefusal(cause) ? detail + " (" + cause + ")" : null;
         target.starting = cause == DialFailure.NOT_READY;
         target.answeredByForeigner(cause == DialFailure.FOREIGN_CLUSTER, now);
-        if (cause == DialFailure.SELF) {
-            target.self = true;
+        target.self = cause == DialFailure.SELF;
+        target.timedOut = cause == DialFailure.TIMEOUT;
+        if (target.self) {
             target.candidate = null;
+            recordAlias(target, now);
         } else if (cause == DialFailure.DUPLICATE) {
             duplicate(target, now);
         } else {
@@ -148,8 +150,8 @@ final class DialOutcomeHandler {
     }
 
     /**
-     * Backs off from a seed that is an alias of a linked member. The seed is kept and dialled rarely: a name can
-     * resolve to several members, and may be the only way to merge those that started separately.
+     * Backs off from a seed that is an alias of this member or a linked one. The seed is kept and dialled rarely: it can
+     * lead to several members, and may be the only way to merge those that started separately.
      */
     private void recordAlias(DialTarget target, long now) {
         target.aliasHits = links.isEmpty() ? 1 : target.aliasHits + 1;

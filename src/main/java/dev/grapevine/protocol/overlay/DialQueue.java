@@ -66,7 +66,7 @@ final class DialQueue {
                 inFlight++;
             } else if (!links.worksAt(target.address)) {
                 boolean needed = isNeeded(target);
-                if (needed && !target.self) {
+                if (needed && target.mayLeadToPeer()) {
                     nextDial = settled || target.notBefore - nextDial < 0 ? target.notBefore : nextDial;
                     settled = false;
                 } else if (!needed && !target.seed && !isAvoided(target, now)) {
@@ -83,7 +83,7 @@ final class DialQueue {
     }
 
     private boolean isWaiting(DialTarget target) {
-        return !target.dialling && isNeeded(target) && !links.worksAt(target.address) && !target.self;
+        return !target.dialling && isNeeded(target) && !links.worksAt(target.address) && target.mayLeadToPeer();
     }
 
     private boolean isUnlinkedMember(DialTarget target) {

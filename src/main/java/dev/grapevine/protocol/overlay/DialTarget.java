@@ -34,8 +34,11 @@ final class DialTarget {
     /** Whether to dial it once, regardless of the outcome. */
     boolean asked;
 
-    /** Whether the address leads to this node, so it is never dialled again. */
+    /** Whether the latest dial led to this node. */
     boolean self;
+
+    /** Whether the latest dial timed out. */
+    boolean timedOut;
 
     /** Whether the peer at this address reported that this node is superseded. */
     boolean superseding;
@@ -99,5 +102,12 @@ final class DialTarget {
         foreignSince = null;
         starting = false;
         rejected = false;
+        self = false;
+        timedOut = false;
+    }
+
+    /** A seed that led to this node may be a load balancer, which leads elsewhere the next time. */
+    boolean mayLeadToPeer() {
+        return seed || !self;
     }
 }

@@ -183,7 +183,7 @@ public sealed interface Effect {
     record StaleEntriesDropped(String store, int count) implements OfStore {}
 
     /** The progress of the initial sync changed. */
-    record FillingChanged(Filling filling, List<String> unmetConditions) implements OfStore {}
+    record FillingChanged(Filling filling, List<String> unmetConditions, List<String> silentSeeds) implements OfStore {}
 
     /**
      * Completes an {@link Input.Confirm}.

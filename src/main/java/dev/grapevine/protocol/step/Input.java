@@ -85,6 +85,8 @@ public sealed interface Input {
      *
      * @param fixed the seeds that are configured as addresses; the others come from a name or a provider
      * @param outdated the seeds that are kept only because their latest lookup failed
+     * @param live the seeds that a name or a provider lists now, which suggests that an instance runs there
+     * @param timedOut the names and providers whose latest lookup timed out
      * @param incomplete whether a lookup failed or returned nothing
      * @param cached whether a name has had only one attempt, because a cache has answered all retries
      * @param inconclusive whether a registry has yet to show which members are running
@@ -94,15 +96,22 @@ public sealed interface Input {
             List<Address> seeds,
             List<Address> fixed,
             List<Address> outdated,
+            List<Address> live,
+            List<String> timedOut,
             boolean incomplete,
             boolean cached,
             boolean inconclusive,
             @Nullable String conflict)
             implements OfLink {
 
+        /** Returns the state before the first lookup. */
+        public static Seeds unresolved(boolean inconclusive) {
+            return new Seeds(List.of(), List.of(), List.of(), List.of(), List.of(), false, false, inconclusive, null);
+        }
+
         /** Creates a list of fixed addresses. */
         public Seeds(List<Address> seeds) {
-            this(seeds, seeds, List.of(), seeds.isEmpty(), false, false, null);
+            this(seeds, seeds, List.of(), List.of(), List.of(), seeds.isEmpty(), false, false, null);
         }
     }
 

@@ -11,6 +11,7 @@ import java.util.List;
  * @param inconclusive whether a registry has yet to show which members are running, which no timeout can replace
  * @param standalone whether there is nobody to look for: the node has no seeds, or lists only its own address
  * @param refusals a description of each address whose latest answer was to refuse this node
+ * @param silent each lookup that timed out, and each address that a lookup lists and whose latest dial timed out
  */
 public record PeerSearch(
         boolean pending,
@@ -18,15 +19,17 @@ public record PeerSearch(
         boolean cached,
         boolean inconclusive,
         boolean standalone,
-        List<String> refusals) {
+        List<String> refusals,
+        List<String> silent) {
 
-    /** Copies the list. */
+    /** Copies the lists. */
     public PeerSearch {
         refusals = List.copyOf(refusals);
+        silent = List.copyOf(silent);
     }
 
     /** Creates the outcome for seeds that are addresses of other nodes. */
     public PeerSearch(boolean pending, boolean incomplete, List<String> refusals) {
-        this(pending, incomplete, false, false, false, refusals);
+        this(pending, incomplete, false, false, false, refusals, List.of());
     }
 }

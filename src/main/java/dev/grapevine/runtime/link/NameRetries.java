@@ -43,6 +43,16 @@ final class NameRetries {
                 .switchIfEmpty(Mono.defer(() -> transport.resolve(host)));
     }
 
+    /** Forgets a name's attempts after a timeout, whose failure the JDK caches like that of an unknown name. */
+    void reset(Address host) {
+        firstResultAt.remove(host);
+        retried.remove(host);
+    }
+
+    boolean isRetried(Address host) {
+        return retried.contains(host);
+    }
+
     /** Drops the names that this round has not used, and returns whether any other still awaits its retry. */
     boolean endRound() {
         firstResultAt.keySet().retainAll(inRound);

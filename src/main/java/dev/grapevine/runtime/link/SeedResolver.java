@@ -8,10 +8,12 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.transport.Transport;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
@@ -42,6 +44,13 @@ public final class SeedResolver {
     private static final String PROVIDER = "the seed provider";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(SeedProvider.PATIENCE_SECONDS);
+
+    /** Resolvers report their own timeout, which is 1 s or more, with the same exception as an unknown name. */
+    private static final Duration RESOLVER_TIMEOUT = Duration.ofMillis(900);
+
+    /** Longer than the JDK repeats a failure from its cache. */
+    private static final Duration CACHED_FAILURE = Duration.ofSeconds(12);
+
     private static final Duration LOOKUP_REFRESH = Duration.ofSeconds(10);
     private static final Duration MIN_REFRESH = Duration.ofSeconds(1);
 
@@ -52,8 +61,8 @@ public final class SeedResolver {
 
     /** What the node still needs its seeds for. */
     public enum Phase {
-        /** It is not ready and knows no other member. */
-        ALONE,
+        /** It is not ready, and knows no other member or waits for a seed. */
+        SEARCHING,
         /** It is not ready. */
         STARTING,
         READY
@@ -80,6 +89,7 @@ public final class SeedResolver {
     private SortedMap<String, String> lastErrors = new TreeMap<>();
 
     private Input.@Nullable Seeds lastEmitted;
+    private @Nullable Long failingSince;
     private long retries;
 
     public SeedResolver(
@@ -133,8 +143,7 @@ public final class SeedResolver {
         // The first registration may take longer than the timeout of the initial sync.
         Mono<Input.Seeds> unread = registration == null
                 ? Mono.empty()
-                : Mono.just(new Input.Seeds(List.of(), List.of(), List.of(), false, false, true, null))
-                        .publishOn(transport.scheduler());
+                : Mono.just(Input.Seeds.unresolved(true)).publishOn(transport.scheduler());
         return unread.concatWith(Mono.defer(this::lookUp)
                         .repeatWhen(
                                 rounds -> rounds.concatMap(round -> Mono.delay(nextDelay(), transport.scheduler()))))
@@ -154,9 +163,12 @@ public final class SeedResolver {
     }
 
     private boolean needsRetry(Input.Seeds seeds) {
-        boolean failed = seeds.incomplete() || seeds.cached() || seeds.inconclusive();
+        boolean failed = seeds.incomplete()
+                || seeds.cached()
+                || seeds.inconclusive()
+                || !seeds.timedOut().isEmpty();
         return switch (phase.get()) {
-            case ALONE -> failed || !seeds.fixed().equals(seeds.seeds());
+            case SEARCHING -> failed || !seeds.fixed().equals(seeds.seeds());
             case STARTING -> failed;
             case READY -> false;
         };
@@ -172,8 +184,9 @@ public final class SeedResolver {
 
     /** Runs one round, which resolves all current seeds. */
     private Mono<Input.Seeds> lookUp() {
-        Round round = new Round(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), new TreeSet<>());
-        return queryProvider(round.errors())
+        Round round = new Round(
+                new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), new TreeSet<>());
+        return queryProvider(round)
                 .and(registration == null ? Mono.empty() : registration.renew())
                 .thenMany(Flux.defer(() -> Flux.fromIterable(parseSeeds(round.errors()))))
                 .concatMap(seed -> addresses(seed, round))
@@ -190,32 +203,57 @@ public final class SeedResolver {
         logErrors(round.errors());
         boolean providerFailed =
                 round.errors().containsKey(PROVIDER) || (registration != null && !registration.isAvailable());
+        boolean isReady = phase.get() == Phase.READY;
         return new Input.Seeds(
                 all,
                 all.stream().filter(round.fixed()::contains).toList(),
                 all.stream()
                         .filter(seed -> providerFailed || round.outdated().contains(seed))
                         .toList(),
+                live(all, round),
+                isReady ? List.of() : List.copyOf(round.timedOut()),
                 incomplete,
-                names.endRound(),
-                registration != null && phase.get() != Phase.READY && registration.isInconclusive(),
+                names.endRound() && round.timedOut().isEmpty(),
+                registration != null && !isReady && registration.isInconclusive(),
                 registration == null ? null : registration.conflict());
     }
 
+    /** An address outlasts one failed lookup, which may be a passing fault instead of the end of its instance. */
+    private List<Address> live(List<Address> all, Round round) {
+        long now = transport.scheduler().now(TimeUnit.NANOSECONDS);
+        failingSince = round.outdated().isEmpty() ? null : Objects.requireNonNullElse(failingSince, now);
+        if (lastEmitted != null && failingSince != null && now - failingSince < CACHED_FAILURE.toNanos()) {
+            lastEmitted.live().stream().filter(round.outdated()::contains).forEach(round.live()::add);
+        }
+        round.live().removeAll(round.fixed());
+        return all.stream().filter(round.live()::contains).toList();
+    }
+
     /** Queries the provider. If it fails, its last result stays in use. */
-    private Mono<Void> queryProvider(SortedMap<String, String> errors) {
+    private Mono<Void> queryProvider(Round round) {
         SeedProvider source = provider;
         if (source == null) {
             return Mono.empty();
         }
-        return Mono.defer(source::seeds)
-                .timeout(TIMEOUT, transport.scheduler())
-                .publishOn(transport.scheduler())
+        return limited(Mono.defer(source::seeds).publishOn(transport.scheduler()), () -> round.timedOut()
+                        .add(PROVIDER))
                 .defaultIfEmpty(List.of())
                 .doOnNext(seeds -> provided = seeds)
-                .doOnError(error -> errors.put(PROVIDER, String.valueOf(error)))
+                .doOnError(error -> round.errors().put(PROVIDER, String.valueOf(error)))
                 .onErrorComplete()
                 .then();
+    }
+
+    /** Applies the timeout, and calls back if the lookup fails by this timeout or by its own. */
+    private <T> Mono<T> limited(Mono<T> lookup, Runnable onTimeout) {
+        return Mono.defer(() -> {
+            long start = transport.scheduler().now(TimeUnit.NANOSECONDS);
+            return lookup.timeout(TIMEOUT, transport.scheduler()).doOnError(error -> {
+                if (transport.scheduler().now(TimeUnit.NANOSECONDS) - start >= RESOLVER_TIMEOUT.toNanos()) {
+                    onTimeout.run();
+                }
+            });
+        });
     }
 
     private List<Seed> parseSeeds(SortedMap<String, String> errors) {
@@ -238,8 +276,8 @@ public final class SeedResolver {
     private Mono<List<Address>> addresses(Seed seed, Round round) {
         String name = seed.toString();
         if (seed instanceof Seed.Service service) {
-            Mono<List<Address>> hosts =
-                    transport.resolveService(service.name()).timeout(TIMEOUT, transport.scheduler());
+            Mono<List<Address>> hosts = limited(transport.resolveService(service.name()), () -> round.timedOut()
+                    .add(name));
             return withFallback(name, hosts.flatMap(found -> resolveHosts(found, name, round)), round);
         }
         Address host = ((Seed.Host) seed).address();
@@ -285,9 +323,27 @@ public final class SeedResolver {
     }
 
     private Mono<List<Address>> resolveHost(String name, Address host, Round round) {
-        boolean mayBeCached = phase.get() == Phase.READY || isLiteralOrLocal(host);
-        Mono<List<Address>> lookup = mayBeCached ? transport.resolve(host) : names.resolve(host);
-        return withFallback(name, lookup.timeout(TIMEOUT, transport.scheduler()), round);
+        Mono<List<Address>> lookup = phase.get() == Phase.READY || isLiteralOrLocal(host)
+                ? transport.resolve(host).timeout(TIMEOUT, transport.scheduler())
+                : resolveName(name, host, round);
+        return withFallback(name, isLive(name, host) ? lookup.doOnNext(round.live()::addAll) : lookup, round);
+    }
+
+    /** After a timeout, the name stays timed out until it resolves, or fails with a result that is not cached. */
+    private Mono<List<Address>> resolveName(String name, Address host, Round round) {
+        boolean hasTimedOut = lastEmitted != null && lastEmitted.timedOut().contains(name);
+        return limited(names.resolve(host), () -> {
+                    names.reset(host);
+                    round.timedOut().add(name);
+                })
+                .doOnError(error -> hasTimedOut && !names.isRetried(host), error -> round.timedOut()
+                        .add(name));
+    }
+
+    /** A registry has better evidence of who is running, and a fixed list has none. */
+    private boolean isLive(String name, Address host) {
+        return !(provider != null && provider.isFixed() && isLiteralOrLocal(host))
+                && (registration == null || !registration.addresses().contains(name));
     }
 
     /** Records the result of a lookup, falling back on its last result if it fails. */
@@ -337,5 +393,7 @@ public final class SeedResolver {
             SortedMap<String, List<Address>> results,
             SortedMap<String, String> errors,
             Set<Address> fixed,
-            Set<Address> outdated) {}
+            Set<Address> outdated,
+            Set<Address> live,
+            Set<String> timedOut) {}
 }

@@ -62,7 +62,9 @@ final class AntiEntropyPipeline {
         } else if (effect instanceof Effect.StaleEntriesDropped dropped) {
             log.staleEntriesDropped(TypedValue.name(dropped.store()), dropped.count());
         } else if (effect instanceof Effect.FillingChanged changed) {
-            initialSyncChanged(changed.filling(), InitialSync.from(changed.filling(), changed.unmetConditions()));
+            initialSyncChanged(
+                    changed.filling(),
+                    InitialSync.from(changed.filling(), changed.unmetConditions(), changed.silentSeeds()));
         } else if (effect instanceof Effect.Confirmed confirmed) {
             views.confirmations().confirmed(confirmed);
         } else if (effect instanceof Effect.HandedOver over) {

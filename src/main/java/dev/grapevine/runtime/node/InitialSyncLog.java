@@ -51,11 +51,17 @@ final class InitialSyncLog {
         for (ReadinessCondition condition : unmet()) {
             if (waited.getOrDefault(condition, Duration.ZERO).compareTo(QUIET_WAIT) >= 0 && logged.add(condition)) {
                 String advice = advice(condition);
-                if (advice != null) {
+                if (condition == ReadinessCondition.SEED_ANSWER) {
+                    log.warn("{}: not ready because no answer came from {}. {}", node.get(), silentSeeds(), advice);
+                } else if (advice != null) {
                     log.info("{}: not ready yet; {}", node.get(), advice);
                 }
             }
         }
+    }
+
+    private String silentSeeds() {
+        return current == null ? "" : LogSanitizer.sanitize(String.join(", ", current.silentSeeds()));
     }
 
     private void countWait() {
@@ -82,6 +88,8 @@ final class InitialSyncLog {
             case ACCEPTED, STORED_STATE -> null; // they have lines of their own
             case SEEDS ->
                 "waiting for its seeds to answer. Check the seeds (grapevine.seeds), and that their port is open";
+            case SEED_ANSWER ->
+                "A cluster with data may be running there. Check DNS, and that the port is open. To start without that data instead, set readyGracePeriod (grapevine.maps.ready-grace-period) to 0s";
             case GRACE_PERIOD ->
                 "waiting for a running cluster to find this node. That is normal for the first members. Otherwise, check the seeds (grapevine.seeds)";
             case DATA ->
@@ -101,7 +109,13 @@ final class InitialSyncLog {
         if (changed.stage() == before) {
             return;
         }
-        if (changed.stage() == Stage.TIMED_OUT) {
+        if (changed.stage() == Stage.TIMED_OUT && !changed.silentSeeds().isEmpty()) {
+            log.warn(
+                    "{}: initial sync timed out; reporting ready although no answer came from {}. To keep waiting in"
+                            + " this case, set expectedMembers (grapevine.expected-members)",
+                    node.get(),
+                    silentSeeds());
+        } else if (changed.stage() == Stage.TIMED_OUT) {
             log.warn(
                     "{}: initial sync timed out; reporting ready with incomplete data ({}"
                             + " missing, {} of {} entries received). Unless the peer that has them is gone, consider"

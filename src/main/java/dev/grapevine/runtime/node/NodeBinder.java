@@ -6,6 +6,7 @@ import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.stores.readiness.ReadinessCondition;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.call.JobStore;
@@ -197,6 +198,10 @@ public final class NodeBinder {
         if (node.views().filling().get().isReady()) {
             return SeedResolver.Phase.READY;
         }
-        return node.views().members().members().size() > 1 ? SeedResolver.Phase.STARTING : SeedResolver.Phase.ALONE;
+        List<String> unmet = node.views().initialSync().unmetConditions();
+        boolean isSearching = node.views().members().members().size() <= 1
+                || unmet.contains(ReadinessCondition.SEEDS.label())
+                || unmet.contains(ReadinessCondition.SEED_ANSWER.label());
+        return isSearching ? SeedResolver.Phase.SEARCHING : SeedResolver.Phase.STARTING;
     }
 }

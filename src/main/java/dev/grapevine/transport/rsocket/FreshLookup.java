@@ -6,13 +6,14 @@ import java.security.Security;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
  * Obtains recent results from the JDK's resolver, whose cache cannot be bypassed or cleared through any API.
  *
  * <p>The JDK caches by exact spelling, whereas DNS ignores case (RFC 4343). A name in a new mix of upper and lower case
  * therefore reaches the name service. Some hosts files and resolver providers are case-sensitive, so such an answer is
- * used only if it extends the cached one. Otherwise a result is recent only when the cache must have expired.
+ * used only once one has extended the cached answer. Otherwise a result is recent only when the cache must have expired.
  */
 final class FreshLookup {
 
@@ -31,6 +32,9 @@ final class FreshLookup {
 
     /** The number of spellings used, by the hash of the name. A collision only skips some. */
     private final AtomicLongArray spellings = new AtomicLongArray(256);
+
+    /** The names whose case is known not to matter, by their hash. */
+    private final AtomicReferenceArray<String> caseInsensitive = new AtomicReferenceArray<>(spellings.length());
 
     FreshLookup(Resolver resolver) {
         this.resolver = resolver;
@@ -53,13 +57,20 @@ final class FreshLookup {
         }
         List<InetAddress> fresh = lookUpRespelled(host);
         if (fresh.containsAll(cached)) {
+            caseInsensitive.set(slot(host), host);
+        }
+        if (!fresh.isEmpty() && host.equals(caseInsensitive.get(slot(host)))) {
             return fresh;
         }
         return hasExpired("ttl", MAX_CACHE_SECONDS, maxAge) ? cached : List.of();
     }
 
+    private int slot(String host) {
+        return Math.floorMod(host.hashCode(), spellings.length());
+    }
+
     private List<InetAddress> lookUpRespelled(String host) {
-        long flips = spellings.incrementAndGet(Math.floorMod(host.hashCode(), spellings.length()));
+        long flips = spellings.incrementAndGet(slot(host));
         char[] name = host.toCharArray();
         for (int i = 0; i < name.length; i++) {
             if (name[i] < 128 && Character.isLetter(name[i])) {

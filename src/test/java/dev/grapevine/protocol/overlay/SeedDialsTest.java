@@ -32,11 +32,24 @@ class SeedDialsTest extends OverlayScript {
     }
 
     @Test
-    void aSeedThatIsThisMemberItselfIsNotDialledAgain() {
+    void aLoneMemberRedialsASeedThatLedToItselfWithBackoff() {
         join(SEED);
         assertThat(failed(SEED, DialFailure.SELF)).containsExactly(state(JoinState.ALONE));
         core.seeds(new Input.Seeds(List.of(SEED)), now(), effects::add);
-        assertThat(run(600_000)).isEmpty();
+
+        assertThat(run(4_950)).isEmpty();
+        assertThat(run(5_100)).containsExactly(dial(SEED));
+        assertThat(failed(SEED, DialFailure.SELF)).isEmpty();
+        assertThat(dialsWhileFailing(SEED, DialFailure.SELF, 600_000)).hasSizeBetween(60, 120);
+    }
+
+    @Test
+    void aLinkedMemberRedialsASeedThatLedToItselfRarely() {
+        join(SEED);
+        linkUp(larger);
+        failed(SEED, DialFailure.SELF);
+
+        assertThat(dialsWhileFailing(SEED, DialFailure.SELF, 600_000)).hasSizeBetween(8, 18);
     }
 
     @Test

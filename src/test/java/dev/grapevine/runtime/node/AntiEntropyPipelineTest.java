@@ -55,7 +55,7 @@ class AntiEntropyPipelineTest {
                         step(new Effect.Compared("s", PEER, 1, 0, 1_000, 1_000, 0)),
                         step(new Effect.Close(PEER)),
                         step(
-                                new Effect.FillingChanged(Filling.FILLED, List.of()),
+                                new Effect.FillingChanged(Filling.FILLED, List.of(), List.of()),
                                 new Effect.StoreChanged("s", KEY, WRITE.value(), PEER)),
                         step(new Effect.Compared("s", PEER, 0, 0, 4_000, 0, 4_000)))
                 .expectNoEvent(SECOND)

@@ -38,6 +38,18 @@ class FreshLookupTest {
     }
 
     @Test
+    void aRemovedAddressDisappearsOnceTheNameHasIgnoredCase() throws UnknownHostException {
+        List<InetAddress> listed = new ArrayList<>(List.of(self, other));
+        FreshLookup lookup =
+                new FreshLookup(host -> host.equals("orders") ? List.of(self, other) : List.copyOf(listed));
+        assertThat(lookup.lookUp("orders", Duration.ZERO)).containsExactly(self, other);
+
+        listed.remove(other);
+
+        assertThat(lookup.lookUp("orders", Duration.ZERO)).containsExactly(self);
+    }
+
+    @Test
     void aCaseSensitiveHostsFileIsNotOverriddenByDns() throws UnknownHostException {
         FreshLookup lookup = new FreshLookup(host -> List.of(host.equals("orders") ? self : other));
         assertThat(lookup.lookUp("orders", Duration.ofSeconds(29))).isEmpty();

@@ -7,6 +7,7 @@ import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.GRACE_P
 import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.LOST_SOURCE;
 import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.MEMBERS;
 import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.SEEDS;
+import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.SEED_ANSWER;
 import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.STARTED;
 import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.STORED_STATE;
 import static dev.grapevine.protocol.stores.readiness.ReadinessCondition.VOTE;
@@ -60,8 +61,9 @@ final class InitialSyncTracker {
      *
      * @param knowsAllOf tests whether all members and stores that a peer knows are known locally
      * @param awaited the number of further members that may have the stored state
+     * @param members the number of present members, including this one
      */
-    record Cluster(PeerSearch search, Predicate<Origin> knowsAllOf, int awaited, boolean lacksVote) {}
+    record Cluster(PeerSearch search, Predicate<Origin> knowsAllOf, int awaited, boolean lacksVote, int members) {}
 
     /** The flags of this member's {@link StoreList}. Those of peers are not passed on, or all would wait for each other. */
     record Flags(boolean refused, boolean behind) {}
@@ -80,7 +82,10 @@ final class InitialSyncTracker {
     private Filling filling = Filling.SEEKING;
     private Flags flags = new Flags(false, false);
     private boolean sawRefusal;
+    private List<String> silentSeeds = List.of();
     private int possiblePeers;
+    private int expectedMembers;
+    private long searchFrom;
     private long timeoutFrom;
     private long graceFrom;
     private long voteFrom;
@@ -97,6 +102,10 @@ final class InitialSyncTracker {
 
     Set<ReadinessCondition> unmet() {
         return unmet;
+    }
+
+    List<String> silentSeeds() {
+        return silentSeeds;
     }
 
     Flags flags() {
@@ -139,8 +148,10 @@ final class InitialSyncTracker {
         return !filling.isReady() || incompleteMillis(now) > 0;
     }
 
-    void join(int possiblePeers, Time now) {
+    void join(int possiblePeers, int expectedMembers, Time now) {
         this.possiblePeers = possiblePeers;
+        this.expectedMembers = expectedMembers;
+        searchFrom = now.nanos();
         unmet = EnumSet.noneOf(ReadinessCondition.class);
         timeoutFrom = now.nanos();
         graceFrom = now.nanos();
@@ -212,6 +223,7 @@ final class InitialSyncTracker {
             voteFrom = now.nanos();
             if (!filling.isReady()) {
                 checkSearch(cluster.search, progress, now);
+                checkSilence(cluster, progress, now);
             }
             if (!progress.unmet.contains(ACCEPTED)) {
                 sources().forEach(peer -> peer.askForOverdueDigests(now, ask));
@@ -229,7 +241,9 @@ final class InitialSyncTracker {
             progress.unmet.add(VOTE);
         }
         Filling next = progress.filling(stage(progress.unmet, now));
-        boolean changed = !next.equals(filling) || !progress.unmet.equals(unmet);
+        boolean changed =
+                !next.equals(filling) || !progress.unmet.equals(unmet) || !progress.silent.equals(silentSeeds);
+        silentSeeds = progress.silent;
         filling = next;
         unmet = progress.unmet;
         boolean behind = hasReadyPeer()
@@ -259,6 +273,7 @@ final class InitialSyncTracker {
         boolean postponesTimeout = refused || (isFirst && search.inconclusive());
         if (postponesTimeout) {
             timeoutFrom = now.nanos(); // once it is accepted or has its seeds, the node still needs time to sync
+            searchFrom = now.nanos();
         }
         boolean awaitsSeeds = !refused && reference == null && search.pending() && (isFirst || !search.inconclusive());
         if (awaitsSeeds) {
@@ -270,12 +285,29 @@ final class InitialSyncTracker {
                 && (awaitsRetry || !hasPassed(settings.readyGracePeriod(), graceFrom, now));
         // If all seeds have restarted, the data is with members that they cannot find, and that keep dialling them.
         boolean awaitsDial = peers.size() < possiblePeers
-                && (peers.isEmpty() || !hasPassed(SEED_DIAL_WAIT, timeoutFrom, now))
-                && !hasPassed(settings.readyGracePeriod(), timeoutFrom, now)
-                && !hasPassed(settings.readyTimeout(), timeoutFrom, now);
+                && (peers.isEmpty() || !hasPassed(SEED_DIAL_WAIT, searchFrom, now))
+                && !hasPassed(settings.readyGracePeriod(), searchFrom, now)
+                && !hasPassed(settings.readyTimeout(), searchFrom, now);
         boolean isInGracePeriod = isFirst && !refused && (retries || awaitsDial);
         if (isInGracePeriod) {
             progress.unmet.add(GRACE_PERIOD);
+        }
+    }
+
+    /** A majority of new members is a first start or a restart of all, whose names may still list the old ones. */
+    private void checkSilence(Cluster cluster, Progress progress, Time now) {
+        boolean hasMajority = expectedMembers > 1 && cluster.members > expectedMembers / 2;
+        if (cluster.search.silent().isEmpty()
+                || hasReadyPeer()
+                || hasMajority
+                || settings.readyGracePeriod().isZero()) {
+            return;
+        }
+        progress.unmet.add(SEED_ANSWER);
+        progress.silent =
+                cluster.search.silent().stream().limit(Filling.MAX_MISSING).toList();
+        if (expectedMembers > 1) {
+            timeoutFrom = now.nanos();
         }
     }
 
@@ -352,7 +384,8 @@ final class InitialSyncTracker {
 
     /** An inherited mark keeps its expiry. Members that lost a source themselves do not also wait for each other. */
     private void markIncomplete(Time now) {
-        boolean knowsOfData = !EnumSet.of(SEEDS, GRACE_PERIOD, STORED_STATE).containsAll(unmet);
+        boolean knowsOfData =
+                !EnumSet.of(SEEDS, SEED_ANSWER, GRACE_PERIOD, STORED_STATE).containsAll(unmet);
         long own = knowsOfData ? INCOMPLETE_FOR.toNanos() : 0;
         long inherited = lacking()
                 .filter(SyncSource::isReady)
@@ -381,6 +414,7 @@ final class InitialSyncTracker {
     private final class Progress {
         private final Set<ReadinessCondition> unmet = EnumSet.noneOf(ReadinessCondition.class);
         private final Set<String> missing = new LinkedHashSet<>();
+        private List<String> silent = List.of();
 
         /** The size of each missing store, which counts once however many peers have it. */
         private final Map<String, Long> sizes = new TreeMap<>();

@@ -10,6 +10,8 @@ public enum ReadinessCondition {
     ACCEPTED,
     /** Each first look-up and dial has a result. */
     SEEDS,
+    /** No lookup of a seed, and no dial of an address that it lists, times out. Silence may hide a cluster. */
+    SEED_ANSWER,
     /** The unreached addresses, behind which the cluster may be, were retried for long enough. */
     GRACE_PERIOD,
     /** The expected members that may have the stored state have answered. */

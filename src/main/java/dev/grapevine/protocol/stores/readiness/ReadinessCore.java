@@ -86,8 +86,8 @@ public final class ReadinessCore {
         this.earlyRemovals = new EarlyRemovals(stores.registry(), stores.localWriter());
     }
 
-    public void join(int possiblePeers, Time now) {
-        tracker.join(possiblePeers, now);
+    public void join(int possiblePeers, int expectedMembers, Time now) {
+        tracker.join(possiblePeers, expectedMembers, now);
     }
 
     /** Sends the list of stores, so that a joining peer knows what to wait for. It must precede their digests. */
@@ -198,7 +198,8 @@ public final class ReadinessCore {
                 search,
                 knowsMembers.and(peer -> !stores.inventories().isPending(peer)),
                 search.standalone() ? 0 : quorum.awaitedMembers(tracker.hasReadyPeer()),
-                quorum.lacksVote());
+                quorum.lacksVote(),
+                cluster.peers().present().size());
         boolean changed = tracker.evaluate(known, now, (peer, name) -> {
             if (!stores.expander().holdsFramesOf(peer)) { // otherwise the digest has probably arrived
                 stores.registry().requestDigest(peer, name, now, out);
@@ -216,7 +217,7 @@ public final class ReadinessCore {
         if (changed) {
             List<String> unmet =
                     tracker.unmet().stream().map(ReadinessCondition::label).toList();
-            out.add(new Effect.FillingChanged(tracker.filling(), unmet));
+            out.add(new Effect.FillingChanged(tracker.filling(), unmet, tracker.silentSeeds()));
         }
         boolean isListOutdated =
                 (changed && tracker.filling().isReady()) || !tracker.flags().equals(announced);

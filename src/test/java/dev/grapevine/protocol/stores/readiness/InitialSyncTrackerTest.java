@@ -48,7 +48,7 @@ class InitialSyncTrackerTest {
 
     @BeforeEach
     void join() {
-        readiness.join(0, now);
+        readiness.join(0, 0, now);
     }
 
     @Test
@@ -206,20 +206,20 @@ class InitialSyncTrackerTest {
     void everyUnreadyStateNamesItsCondition() {
         PeerSearch done = new PeerSearch(false, false, List.of());
         assertThat(look(true)).containsExactly("seeds");
-        assertThat(look(new Cluster(new PeerSearch(false, true, List.of("a: expired")), peer -> true, 0, false)))
+        assertThat(look(new Cluster(new PeerSearch(false, true, List.of("a: expired")), peer -> true, 0, false, 1)))
                 .containsExactly("accepted");
         assertThat(readiness.filling().refusals()).containsExactly("a: expired");
         assertThat(look(false)).containsExactly("grace-period");
         assertThat(readiness.filling().refusals()).isEmpty();
         pass(5000);
-        assertThat(look(new Cluster(done, peer -> true, 1, false))).containsExactly("stored-state");
+        assertThat(look(new Cluster(done, peer -> true, 1, false, 1))).containsExactly("stored-state");
         readiness.linkUp(PEER, now);
         assertThat(look(false)).containsExactly("data");
         list(PEER, new StoreList(true, List.of()));
-        assertThat(look(new Cluster(done, peer -> false, 0, true))).containsExactly("members");
-        assertThat(look(new Cluster(done, peer -> true, 0, true))).containsExactly("vote");
+        assertThat(look(new Cluster(done, peer -> false, 0, true, 1))).containsExactly("members");
+        assertThat(look(new Cluster(done, peer -> true, 0, true, 1))).containsExactly("vote");
         pass(2000);
-        assertThat(look(new Cluster(done, peer -> true, 0, true))).isEmpty();
+        assertThat(look(new Cluster(done, peer -> true, 0, true, 1))).isEmpty();
     }
 
     @Test
@@ -303,7 +303,7 @@ class InitialSyncTrackerTest {
     }
 
     private List<String> look(boolean seeking) {
-        return look(new Cluster(new PeerSearch(seeking, false, List.of()), peer -> true, 0, false));
+        return look(new Cluster(new PeerSearch(seeking, false, List.of()), peer -> true, 0, false, 1));
     }
 
     private List<String> look(Cluster cluster) {
