@@ -40,6 +40,9 @@ final class MemberMain {
     /** The property of the {@link DetourTransport detours}: {@code address=address}, separated by commas. */
     static final String DETOURS = "process.detours";
 
+    /** The property of {@code expectedMembers}. */
+    static final String EXPECTED = "process.expected";
+
     private MemberMain() {}
 
     /** Name, address to listen on, seeds. */
@@ -51,6 +54,10 @@ final class MemberMain {
         Long id = Long.getLong(ID);
         if (id != null) {
             builder.memberId(new MemberId(0, id));
+        }
+        Integer expected = Integer.getInteger(EXPECTED);
+        if (expected != null) {
+            builder.expectedMembers(expected);
         }
         String detours = System.getProperty(DETOURS);
         if (detours != null) {

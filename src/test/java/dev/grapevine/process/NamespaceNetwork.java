@@ -160,6 +160,16 @@ final class NamespaceNetwork implements SplitNetwork {
         dropAt(member, "tcp dport " + ports);
     }
 
+    /** Drops new connections to the members' port, as a stateful firewall does. {@link #healLink} lifts the rule. */
+    void dropNewConnections() throws IOException, InterruptedException {
+        execute(hub, "nft add rule bridge faults forward tcp dport " + PORT + " tcp flags & (syn|ack) == syn drop");
+    }
+
+    /** Removes a member's address, and with it all routes. */
+    void unplug(int member) throws IOException, InterruptedException {
+        ip("-n " + run + member + " addr flush dev eth0");
+    }
+
     void isolate(int member) throws IOException, InterruptedException {
         dropAt(member, "");
     }

@@ -148,11 +148,15 @@ final class ProcessCluster implements AutoCloseable {
     }
 
     static void signal(String signal, MemberProcess to) throws InterruptedException {
+        signal(signal, to.pid());
+    }
+
+    static void signal(String signal, long pid) throws InterruptedException {
         Platform.assumeSignals();
         int result;
         try {
             // The shell's own, so that no package has to be there.
-            result = new ProcessBuilder("sh", "-c", "kill -" + signal + " " + to.pid())
+            result = new ProcessBuilder("sh", "-c", "kill -" + signal + " " + pid)
                     .start()
                     .waitFor();
         } catch (IOException e) {
