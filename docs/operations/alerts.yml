@@ -40,7 +40,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has not completed its initial sync'
-          remedy: Read the detail `filling` of its health indicator. If the cluster refuses it, correct its certificate, version or seeds.
+          remedy: Read the details `silentSeeds` and `filling` of its health indicator. If its seeds are silent, check DNS and the firewall. If the cluster refuses it, correct its certificate, version or seeds.
 
       - alert: GrapevineMembersFlapping
         expr: grapevine_flapping > 0 or grapevine_links_flapping > 0
