@@ -81,8 +81,9 @@ public interface Leases {
      * @param wait how long to wait for other holders; reaching the other members may take up to 5 s more
      * @param work called at most once per subscription
      * @param <T> the result type
-     * @return the work's result, after the release unless that is delayed. It fails with {@link LeaseHeldException} or {@link
-     *     LeaseUnavailableException} if the work did not start, and with {@link LeaseLostException} if it was cancelled
+     * @return the work's result, after the release unless that is delayed. The release has then been written to every
+     *     link that is not congested. It fails with {@link LeaseHeldException} or {@link LeaseUnavailableException} if
+     *     the work did not start, and with {@link LeaseLostException} if it was cancelled
      */
     <T> Mono<T> run(String name, Duration wait, Function<? super Lease, ? extends Mono<? extends T>> work);
 

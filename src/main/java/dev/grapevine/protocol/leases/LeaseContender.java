@@ -105,10 +105,6 @@ final class LeaseContender {
         advance();
     }
 
-    boolean isBrief(Request request) {
-        return held != null && held.serves(request) && !outlastsRelease && state() == State.CLAIMED;
-    }
-
     void expired(Request request) {
         if (held != null && held.serves(request)) {
             held.lose(Reason.UNCONFIRMED);

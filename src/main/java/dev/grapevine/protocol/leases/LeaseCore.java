@@ -113,12 +113,6 @@ public final class LeaseCore {
         }
     }
 
-    /** Returns whether a request holds a claim that is not marked as held, which refuses no rival. Changes nothing. */
-    public boolean isBrief(Request request) {
-        LeaseContender contender = contenders.get(request.name());
-        return contender != null && contender.isBrief(request);
-    }
-
     /** Stops renewing a lease whose holder saw its deadline pass before the last renewal reached it. */
     public void expired(Request request) {
         LeaseContender contender = contenders.get(request.name());

@@ -35,6 +35,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +57,7 @@ final class LeaseLoop {
     private static final long OBSERVATION_NANOS = 10_000_000L;
 
     private final LeaseNode node;
+    private final Scheduler eventLoop;
     private final TurnScheduler turns;
     private final Predicate<Replicas> isOrphaned;
     private final String self;
@@ -70,6 +72,7 @@ final class LeaseLoop {
     private final Map<LeaseRequest, Request> submitted = new HashMap<>();
     private final Map<Long, LeaseRequest> requests = new HashMap<>();
     private final Map<LeaseName, LeaseRequest> holders = new ConcurrentHashMap<>();
+    private final List<LeaseRequest> released = new ArrayList<>();
 
     /** The error of each quorum's last confirmation, if it failed. */
     private final Map<Quorum, Throwable> failures = new ConcurrentHashMap<>();
@@ -81,6 +84,7 @@ final class LeaseLoop {
 
     LeaseLoop(LeaseNode node, Scheduler eventLoop, Quorum sweepRule, Predicate<Replicas> isOrphaned) {
         this.node = node;
+        this.eventLoop = eventLoop;
         this.turns = new TurnScheduler(eventLoop, () -> node.now().nanos(), this::turn);
         this.isOrphaned = isOrphaned;
         this.self = ClaimKey.ownerOf(node.self().origin());
@@ -128,18 +132,9 @@ final class LeaseLoop {
         });
     }
 
-    /** The caller of a brief lock does not wait for the turn, which saves two thread hand-offs. Thread-safe. */
+    /** Thread-safe. */
     void release(LeaseRequest request) {
-        boolean isBrief;
-        synchronized (this) { // no step may mark the claim as held between the check and the release
-            Request input = submitted.get(request);
-            isBrief = input != null && core.isBrief(input);
-            (isBrief ? results : inputs).add(() -> applyRelease(request));
-        }
-        if (isBrief) {
-            request.markReleased();
-        }
-        wake();
+        post(() -> applyRelease(request));
     }
 
     private void applyRelease(LeaseRequest request) {
@@ -174,13 +169,28 @@ final class LeaseLoop {
         List<LeaseEffect.Write> changes = changes();
         Time now = node.now(); // not before the changes were seen
         node.corked(() -> apply(step(changes, now)));
+        if (!released.isEmpty()) {
+            signalReleases();
+        }
         if (!inputs.isEmpty() || !results.isEmpty()) {
             wake(); // in case it arrived as the backlog ended
         }
         turns.wakeAfter(now.nanos(), isBacklogged ? 0 : core.untilStep());
     }
 
-    /** Synchronized with {@link #otherHolder} and {@link #release}. */
+    /** Yields to the socket writes that the turn has scheduled, because a caller may end the process on its result. */
+    private void signalReleases() {
+        List<LeaseRequest> ended = List.copyOf(released);
+        released.clear();
+        Runnable signal = () -> ended.forEach(LeaseRequest::markReleased);
+        try {
+            eventLoop.schedule(signal);
+        } catch (RejectedExecutionException stopped) {
+            signal.run();
+        }
+    }
+
+    /** Synchronized with {@link #otherHolder}. */
     private synchronized List<LeaseEffect> step(List<LeaseEffect.Write> changes, Time now) {
         core.setPartialViewSize(node.partialViewSize());
         core.begin(changes, now);
@@ -257,7 +267,7 @@ final class LeaseLoop {
     private void deliver(LeaseEffect.OfRequest effect, LeaseRequest request) {
         if (effect instanceof LeaseEffect.Released) {
             requests.remove(effect.request());
-            request.markReleased();
+            released.add(request);
             return;
         }
         Request input = submitted.get(request);

@@ -90,17 +90,6 @@ class LeaseCoreTest {
     }
 
     @Test
-    void aLockIsBriefFromItsGrantUntilItIsMarkedAsHeld() {
-        step(0, () -> core.acquire(request(1)));
-        assertThat(core.isBrief(request(1))).isFalse();
-        confirm(1, 1);
-        assertThat(core.isBrief(request(1))).isTrue();
-        assertThat(core.isBrief(request(2))).isFalse();
-        observe(11);
-        assertThat(core.isBrief(request(1))).isFalse();
-    }
-
-    @Test
     void theReleaseOfABriefLockForestallsItsMarkEvenInALateStep() {
         step(0, () -> core.acquire(request(1)));
         confirm(1, 1);
