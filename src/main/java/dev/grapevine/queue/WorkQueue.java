@@ -50,7 +50,8 @@ public interface WorkQueue<T> {
      *
      * <p>A retry waits up to a minute for a different worker. If a worker is lost, the loss counts against the oldest
      * jobs that it had from each sender, up to its concurrency (256 if that is unknown). After two crashes, these jobs
-     * wait 30 s and run 16 at a time. After three they run singly, and after four a job is a dead letter.
+     * wait 30 s and run 16 at a time. After three they run singly, and after four a job is a dead letter. Between two
+     * members without storage, the loss counts against all jobs that the worker may have started.
      *
      * <p>A job can also cause a shutdown, through {@code System.exit} or a failed liveness probe. It therefore backs
      * off, from 30 s up to an hour, once four generations of members have interrupted it within 15 minutes of its due

@@ -104,6 +104,11 @@ final class CallWire {
             return block;
         } else if (message instanceof Resend resend) {
             return openWithId(out, RESEND, resend.round());
+        } else if (message instanceof Sync sync && sync.job() != 0) {
+            int block = out.open(SYNC);
+            out.writeLong(sync.job());
+            out.writeBoolean(sync.isMarked());
+            return block;
         }
         return out.open(message instanceof Sync ? SYNC : SYNCED);
     }
@@ -171,7 +176,7 @@ final class CallWire {
     private static @Nullable CallMessage readMessage(int type, WireReader in) {
         return switch (type) {
             case OFFER -> new Offer(readName(in), in.readInt(Integer.MAX_VALUE, "concurrency"));
-            case SYNC -> new Sync();
+            case SYNC -> in.remaining() == 0 ? new Sync() : new Sync(in.readLong("job"), in.readBoolean("is marked"));
             case SYNCED -> new Synced();
             case PART -> new Part(in.readBytes("part"));
             case CALL ->

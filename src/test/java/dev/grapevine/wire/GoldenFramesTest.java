@@ -223,6 +223,7 @@ class GoldenFramesTest {
         frames.put("empty", List.of());
         frames.put("call-segment-moving-requests", List.of(new CallSegment(1, 2, 3, 4, MOVING_MESSAGES)));
         frames.put("call-segment-polls", List.of(new CallSegment(1, 2, 0, 4, POLL_MESSAGES)));
+        frames.put("call-segment-mark", List.of(new CallSegment(1, 2, 3, 4, List.of(new CallMessage.Sync(300, true)))));
         for (Frame frame : List.<Frame>of(
                 new Ping(-2, B, RUMORS),
                 new Ack(0x0102030405060708L, List.of()),

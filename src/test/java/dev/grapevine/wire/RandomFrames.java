@@ -172,7 +172,7 @@ final class RandomFrames {
         CallMessage.Status[] statuses = CallMessage.Status.values();
         return switch (random.nextInt(13)) {
             case 0 -> new CallMessage.Offer(name, count);
-            case 1 -> new CallMessage.Sync();
+            case 1 -> new CallMessage.Sync(number() | 1, random.nextBoolean());
             case 2 -> new CallMessage.Synced();
             case 3 -> new CallMessage.Part(bytes(200));
             case 4 ->

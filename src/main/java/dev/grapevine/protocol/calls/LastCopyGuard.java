@@ -48,6 +48,12 @@ final class LastCopyGuard {
         lostAt = step.now();
     }
 
+    /** Returns the session with the other member, if the loss of either would leave the last copy; otherwise null. */
+    @Nullable Session onlyPeer(SessionTable sessions) {
+        Session only = timeoutNanos == 0 || cluster.hasReached(Phase.LEAVING) ? null : sessions.only(copies);
+        return only != null && !cluster.peers().hasLeft(only.peer.origin()) && cluster.hasUnstoredData() ? only : null;
+    }
+
     /** A member that is leaving protects nothing, because its jobs would otherwise end with it. */
     boolean protects(Responder worker, History job) {
         if (copies.removeIf(cluster.peers()::hasLeft)) { // its jobs return before its link ends

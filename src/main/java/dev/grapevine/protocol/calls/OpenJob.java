@@ -43,6 +43,9 @@ final class OpenJob {
     /** Orders the jobs of a worker, which starts them as they arrive. */
     long sequence;
 
+    /** The member that counts the job as running, or null. See {@link JobMarker}. */
+    @Nullable Session markedAt;
+
     /** Whether it may have been running on a worker that crashed or shut down. */
     boolean mayEndWorker;
 

@@ -16,10 +16,13 @@ final class Responder {
     final int concurrency;
 
     /** The number of this member's open calls to the responder. */
-    private int open;
+    int open;
 
     /** The number of jobs that the worker accepts at a time. */
     int window;
+
+    /** How many marked jobs it gets beyond its concurrency. Grows while it works off a backlog, and ends with that. */
+    int markedPrefetch;
 
     /** Whether the worker has refused a job, and gets further ones only through grants. */
     boolean isFull;

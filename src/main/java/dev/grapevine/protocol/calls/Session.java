@@ -2,8 +2,10 @@ package dev.grapevine.protocol.calls;
 
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.frame.CallName;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +17,9 @@ final class Session {
     /** The queued bytes above which a session gets no new calls, and its peer's requests are not started. */
     private static final long CONGESTED_BYTES = 8 << 20;
 
+    /** Twice the highest concurrency of a worker. Further marks are ignored. */
+    private static final int MAX_MARKS = 1 << 17;
+
     final Member peer;
 
     /** Null for the session of this member with itself. */
@@ -25,6 +30,9 @@ final class Session {
 
     /** The highest concurrency that the peer has offered per queue. A withdrawn worker may still be running jobs. */
     final Map<CallName, Integer> workers = new LinkedHashMap<>();
+
+    /** The serials of the peer's enqueued jobs that its own workers may be running. See {@link JobMarker}. */
+    final Set<Long> marks = new HashSet<>();
 
     /** Whether all of the peer's offers have arrived, on any link. */
     boolean knowsWorkers;
@@ -44,7 +52,11 @@ final class Session {
     /** Whether the peer's offers have arrived since the link came up. */
     boolean isIntroduced;
 
-    int pendingSyncs;
+    long sentSyncs;
+    long confirmedSyncs;
+
+    /** The number of the last sync that followed this member's offers. */
+    long offersSync;
 
     /** The number of this member's open calls to the peer. */
     int openCalls;
@@ -61,6 +73,14 @@ final class Session {
 
     boolean isLocal() {
         return channel == null;
+    }
+
+    void mark(long job, boolean isMarked) {
+        if (!isMarked) {
+            marks.remove(job);
+        } else if (marks.size() < MAX_MARKS) {
+            marks.add(job);
+        }
     }
 
     boolean hasCalls() {

@@ -29,8 +29,17 @@ public sealed interface CallMessage {
         }
     }
 
-    /** Follows the sender's offers, and asks for {@link Synced}. */
-    record Sync() implements CallMessage {}
+    /**
+     * Follows the sender's offers, or changes the mark of one of its enqueued jobs. Asks for {@link Synced}.
+     *
+     * @param job the serial of that job, or 0. Members of 0.6.0 ignore it
+     * @param isMarked whether the sender's own worker may be running the job from now on
+     */
+    record Sync(long job, boolean isMarked) implements CallMessage {
+        public Sync() {
+            this(0, false);
+        }
+    }
 
     /** Confirms a {@link Sync}. No later call relies on an offer that was withdrawn before it. */
     record Synced() implements CallMessage {}
@@ -125,7 +134,7 @@ public sealed interface CallMessage {
         BUSY,
         /** No handler ran, because the offer was withdrawn. */
         NOT_SERVED,
-        /** No handler ran, because the codec failed on a job. Earlier releases are sent {@link #FAILED}. */
+        /** No handler ran, because the codec failed on a job. */
         UNDECODABLE
     }
 

@@ -179,6 +179,7 @@ final class AttemptScheduler implements JobIndex.Listener {
                 job.policy(),
                 HeaderedBytes.of(job.payload(), tag.addTo(job.headers()).toBytes()),
                 job.bulk(),
+                tag.serial(),
                 entry.history());
     }
 

@@ -4,6 +4,7 @@ import dev.grapevine.internal.Hashes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallEvent.Cause;
+import dev.grapevine.protocol.step.CallEvent.SessionEnded;
 import dev.grapevine.protocol.step.JobPolicy;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -62,8 +63,8 @@ final class JobAdopter {
     private final JobEffects out;
     private final long startedAt;
 
-    /** The concurrency of the workers of the peers whose sessions ended last. */
-    private final Map<Origin, Map<CallName, Integer>> formerPeers = new LinkedHashMap<>();
+    /** The workers and marks of the peers whose sessions ended last. */
+    private final Map<Origin, SessionEnded> formerPeers = new LinkedHashMap<>();
 
     private int budget = JOBS_PER_AGREEMENT;
 
@@ -76,9 +77,9 @@ final class JobAdopter {
         this.startedAt = index.now().nanos();
     }
 
-    void sessionEnded(Origin peer, Map<CallName, Integer> workers) {
-        formerPeers.remove(peer);
-        formerPeers.put(peer, workers);
+    void sessionEnded(SessionEnded ended) {
+        formerPeers.remove(ended.peer());
+        formerPeers.put(ended.peer(), ended);
         if (formerPeers.size() > MAX_FORMER_PEERS) {
             formerPeers.remove(formerPeers.keySet().iterator().next());
         }
@@ -190,17 +191,19 @@ final class JobAdopter {
             out.afterAgreement(() -> budget = JOBS_PER_AGREEMENT);
         }
         QueueIndex queue = lane.key.queue();
-        Map<CallName, Integer> workers = formerPeers.get(owner.origin);
-        int concurrency = workers == null ? UNKNOWN_CONCURRENCY : workers.getOrDefault(queue.name, 0);
-        Set<Long> suspects = hasLeft
-                ? Set.of()
+        SessionEnded former = formerPeers.get(owner.origin);
+        int concurrency =
+                former == null ? UNKNOWN_CONCURRENCY : former.workers().getOrDefault(queue.name, 0);
+        Set<Long> marks = former == null || hasLeft ? Set.of() : former.marks();
+        Set<Long> suspects = hasLeft || !marks.isEmpty()
+                ? marks
                 : owner.suspects.computeIfAbsent(queue.name, name -> suspects(owner, queue, concurrency));
         Cause loss = hasLeft ? Cause.ABANDONED : Cause.RESPONDER_LOST;
         for (; budget > 0 && !lane.due.isEmpty(); budget--) {
             JobEntry entry = lane.due.first();
             if (entry.state.isRunning()) {
-                failures.record(
-                        entry, entry.state.attempts() + 1, lane.interrupted++ < concurrency ? loss : Cause.DISPLACED);
+                boolean mayHaveRun = lane.interrupted++ < concurrency || marks.contains(entry.state.serial());
+                failures.record(entry, entry.state.attempts() + 1, mayHaveRun ? loss : Cause.DISPLACED);
             } else if (suspects.contains(entry.state.serial())) {
                 failures.record(entry, entry.state.attempts(), loss);
             } else {
@@ -211,7 +214,7 @@ final class JobAdopter {
     }
 
     /**
-     * Returns the serials of the unmarked jobs that a lost owner's own worker may have been running. Other workers have
+     * Estimates which queued jobs a lost owner's own worker was running, if it has sent no marks. Other workers have
      * claimed theirs, so these are the oldest that remain, from each lane in turn.
      */
     private static Set<Long> suspects(JobOwner owner, QueueIndex queue, int concurrency) {

@@ -217,7 +217,7 @@ public final class JobCore {
 
     /** Takes note of the workers that a peer had. Needs no turn. */
     public void sessionEnded(CallEvent.SessionEnded ended) {
-        adopter.sessionEnded(ended.peer(), ended.workers());
+        adopter.sessionEnded(ended);
     }
 
     /** Does what is due, and returns the nanoseconds until the next turn is needed, or {@code Long.MAX_VALUE}. */
@@ -231,7 +231,6 @@ public final class JobCore {
         if (!context.isLeaving) {
             sweep();
             workers.claim();
-            next = Math.min(next, workers.markLongRuns());
             next = Math.min(next, Math.min(adopter.advance(context, false), untilTimer()));
             attempts.dispatch();
         } else {

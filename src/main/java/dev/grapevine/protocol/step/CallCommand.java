@@ -47,6 +47,7 @@ public sealed interface CallCommand {
      *
      * @param key jobs with equal keys run one after the other; null for no order
      * @param bulk identifies the bulk call that the job belongs to, or 0 for a single job
+     * @param serial identifies an enqueued job to all members; 0 for a job of {@code send}
      */
     record Submit(
             long id,
@@ -55,6 +56,7 @@ public sealed interface CallCommand {
             JobPolicy policy,
             Bytes payload,
             long bulk,
+            long serial,
             JobPolicy.History history)
             implements CallCommand {}
 

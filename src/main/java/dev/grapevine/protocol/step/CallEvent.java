@@ -7,6 +7,7 @@ import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallName;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** An event for a local caller or handler; see {@link CallCommand}. */
@@ -100,8 +101,8 @@ public sealed interface CallEvent {
     /** The members that serve a name changed. They are sorted by origin. */
     record RespondersChanged(CallName name, List<Member> responders) implements CallEvent {}
 
-    /** The session with a peer ended, in which it had workers of this concurrency, by queue. */
-    record SessionEnded(Origin peer, Map<CallName, Integer> workers) implements CallEvent {}
+    /** The session with a peer ended. It had workers of this concurrency, by queue, and had marked these serials. */
+    record SessionEnded(Origin peer, Map<CallName, Integer> workers, Set<Long> marks) implements CallEvent {}
 
     /**
      * Runs a handler. A prefetched job exceeds the concurrency, and starts as soon as another one ends: waiting for the

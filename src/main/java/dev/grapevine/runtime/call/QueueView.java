@@ -229,6 +229,7 @@ final class QueueView<T> implements WorkQueue<T> {
                 policy,
                 payload,
                 bulk,
+                0,
                 JobPolicy.History.NONE);
         JobCall<T> call = new JobCall<>(context, state, job, submit, hasSpan, listener);
         state.acquire(call.size(), bulk == 0 ? options.backlogBytes() : Long.MAX_VALUE);

@@ -44,6 +44,7 @@ final class CallFixtures {
                 new JobPolicy(3, SECOND, SECOND, 60 * SECOND, false),
                 Bytes.EMPTY,
                 0,
+                0,
                 JobPolicy.History.NONE);
     }
 

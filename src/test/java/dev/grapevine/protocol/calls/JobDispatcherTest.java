@@ -174,7 +174,7 @@ class JobDispatcherTest {
         ScriptedPeer worker = worker(2, 4);
         LongStream.of(3, 1, 2)
                 .forEach(id -> node.apply(
-                        new CallCommand.Submit(id, QUEUE, "key", policy(3, false), Bytes.EMPTY, 0, History.NONE)));
+                        new CallCommand.Submit(id, QUEUE, "key", policy(3, false), Bytes.EMPTY, 0, 0, History.NONE)));
 
         assertThat(runAll(worker)).containsExactly(3L, 1L, 2L);
     }
@@ -346,11 +346,11 @@ class JobDispatcherTest {
 
     private static CallCommand stored(long id, List<Origin> failedOn) {
         History history = new History(failedOn.size(), failedOn.size(), 0, Departures.NONE, failedOn);
-        return new CallCommand.Submit(id, QUEUE, null, policy(100, true), Bytes.EMPTY, 0, history);
+        return new CallCommand.Submit(id, QUEUE, null, policy(100, true), Bytes.EMPTY, 0, id, history);
     }
 
     private static CallCommand bulk(long id, long bulk) {
-        return new CallCommand.Submit(id, QUEUE, null, policy(3, false), Bytes.EMPTY, bulk, History.NONE);
+        return new CallCommand.Submit(id, QUEUE, null, policy(3, false), Bytes.EMPTY, bulk, 0, History.NONE);
     }
 
     private static JobPolicy policy(int maxAttempts, boolean isStored) {

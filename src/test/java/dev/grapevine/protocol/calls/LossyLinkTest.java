@@ -148,6 +148,7 @@ class LossyLinkTest {
                                 PERSISTENT,
                                 Bytes.wrap(content),
                                 0,
+                                0,
                                 JobPolicy.History.NONE)
                         : new CallCommand.Request(
                                 id, name(false, peerNumber), 150 * SECOND, 0, null, null, Bytes.wrap(content));

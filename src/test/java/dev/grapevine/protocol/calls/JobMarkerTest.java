@@ -1,0 +1,135 @@
+package dev.grapevine.protocol.calls;
+
+import static dev.grapevine.protocol.calls.CallFixtures.QUEUE;
+import static dev.grapevine.protocol.calls.CallFixtures.SECOND;
+import static dev.grapevine.protocol.calls.CallFixtures.job;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.protocol.frame.CallMessage.Call;
+import dev.grapevine.protocol.frame.CallMessage.Offer;
+import dev.grapevine.protocol.frame.CallMessage.Reply;
+import dev.grapevine.protocol.frame.CallMessage.Status;
+import dev.grapevine.protocol.frame.CallMessage.Sync;
+import dev.grapevine.protocol.frame.CallMessage.Synced;
+import dev.grapevine.protocol.step.CallCommand;
+import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.protocol.step.CallEvent.Cause;
+import dev.grapevine.protocol.step.JobPolicy;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The node has no storage, and one peer. */
+@NullMarked
+class JobMarkerTest {
+
+    private static final long SERIAL = 100;
+
+    private final CoreDriver node = new CoreDriver(1);
+    private final ScriptedPeer peer = new ScriptedPeer(node, 2);
+
+    @BeforeEach
+    void holdData() {
+        node.hasUnstoredData = true;
+    }
+
+    @Test
+    void anOwnJobStartsWhenItsMarkIsConfirmedAndIsUnmarkedAtItsEnd() {
+        work();
+
+        node.apply(stored(1));
+        assertThat(peer.take()).containsExactly(new Sync(SERIAL + 1, true));
+        assertThat(node.takeEvents()).isEmpty();
+
+        peer.send(new Synced());
+        node.finish(node.takeExecute(), Status.COMPLETED);
+        assertThat(peer.take()).containsExactly(new Sync(SERIAL + 1, false));
+    }
+
+    @Test
+    void aHeldJobStartsWhenThePeerIsGone() {
+        work();
+        node.apply(stored(1));
+
+        node.remove(peer.member);
+
+        assertThat(node.takeExecute().call().id()).isEqualTo(1);
+    }
+
+    @Test
+    void anOwnJobOfSendIsNotMarked() {
+        work();
+
+        assertStartsUnmarked(job(1));
+    }
+
+    @Test
+    void aMemberWithStorageMarksNothing() {
+        work();
+        node.hasUnstoredData = false;
+
+        assertStartsUnmarked(stored(1));
+    }
+
+    @Test
+    void aRunningJobIsMarkedOnceOnlyTwoOfThreeMembersRemain() {
+        work();
+        ScriptedPeer third = new ScriptedPeer(node, 3);
+        assertStartsUnmarked(stored(1));
+
+        node.remove(third.member);
+
+        assertThat(peer.take()).containsExactly(new Sync(SERIAL + 1, true));
+    }
+
+    @Test
+    void anUnconfirmedMarkDoesNotDelayAnEarlierOffer() {
+        node.apply(new CallCommand.Serve(1_000, QUEUE, 1), stored(1));
+
+        peer.send(new Synced());
+
+        assertThat(node.takeEvents()).containsExactly(new CallEvent.Completed(1_000));
+    }
+
+    @Test
+    void thePeersPrefetchGrowsWithEachSuccessAndItsLossCountsForAllOfIt() {
+        peer.send(new Offer(QUEUE, 1));
+        node.apply(LongStream.rangeClosed(1, 10).mapToObj(JobMarkerTest::stored).toArray(CallCommand[]::new));
+        assertThat(calls()).containsExactly(1L);
+
+        peer.send(new Reply(1, Status.COMPLETED, 1_000, Bytes.EMPTY));
+        assertThat(calls()).containsExactly(2L, 3L);
+
+        node.takeEvents();
+        node.remove(peer.member);
+        assertThat(node.takeEvents())
+                .containsExactly(
+                        new CallEvent.Failed(2, Cause.RESPONDER_LOST, peer.member, Bytes.EMPTY, 1),
+                        new CallEvent.Failed(3, Cause.RESPONDER_LOST, peer.member, Bytes.EMPTY, 1));
+    }
+
+    private void work() {
+        node.apply(new CallCommand.Serve(1_000, QUEUE, 1));
+        peer.take();
+        peer.send(new Synced());
+        node.takeEvents();
+    }
+
+    private void assertStartsUnmarked(CallCommand job) {
+        node.apply(job);
+        assertThat(node.takeExecute().call().id()).isEqualTo(1);
+        assertThat(peer.take()).isEmpty();
+    }
+
+    private List<Long> calls() {
+        return peer.take().stream().map(message -> ((Call) message).id()).toList();
+    }
+
+    private static CallCommand stored(long id) {
+        JobPolicy policy = new JobPolicy(3, SECOND, SECOND, 60 * SECOND, true);
+        return new CallCommand.Submit(id, QUEUE, null, policy, Bytes.EMPTY, 0, SERIAL + id, JobPolicy.History.NONE);
+    }
+}
