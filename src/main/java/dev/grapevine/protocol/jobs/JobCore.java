@@ -231,6 +231,7 @@ public final class JobCore {
         if (!context.isLeaving) {
             sweep();
             workers.claim();
+            next = Math.min(next, workers.markLongRuns());
             next = Math.min(next, Math.min(adopter.advance(context, false), untilTimer()));
             attempts.dispatch();
         } else {

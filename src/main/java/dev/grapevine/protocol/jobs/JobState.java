@@ -32,7 +32,7 @@ record JobState(
     enum Phase {
         /** Delayed, waiting, or in an attempt that is not recorded. */
         QUEUED(0),
-        /** In an attempt that the others must know of: its owner is leaving or has changed, or it may crash. */
+        /** In an attempt that the others must know of: its owner is leaving, has changed or has several lanes, or it may crash. */
         RUNNING(1),
         DEAD(2),
         /** Delayed and ordered. It starts only after a change to queued, so that later jobs of its key follow it. */

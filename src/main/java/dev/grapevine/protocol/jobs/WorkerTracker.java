@@ -20,7 +20,10 @@ final class WorkerTracker {
     /** How long the owner has to remove a job that is done, until its worker does. */
     private static final long REMOVAL_NANOS = 250_000_000L;
 
-    private record Run(Bytes key, long serial, int attempt) {}
+    /** A run of this length is worth a write, and is no longer merely prefetched. */
+    private static final long LONG_NANOS = 200_000_000L;
+
+    private record Run(Bytes key, long serial, int attempt, long startedAt) {}
 
     private record Done(Run run, long removeAt) {}
 
@@ -36,11 +39,15 @@ final class WorkerTracker {
 
     private final ArrayDeque<Done> done = new ArrayDeque<>();
 
+    private boolean wasLastRunShort;
+    private long markedAt;
+
     WorkerTracker(JobIndex index, JobTable table, FailureRecorder failures, JobEffects out) {
         this.index = index;
         this.table = table;
         this.failures = failures;
         this.out = out;
+        this.markedAt = index.now().nanos();
     }
 
     boolean isRunning(JobEntry entry) {
@@ -53,8 +60,51 @@ final class WorkerTracker {
     }
 
     void started(long execution, Bytes key, long serial, int attempt) {
-        executions.put(execution, new Run(key, serial, attempt));
+        Run run = new Run(key, serial, attempt, index.now().nanos());
+        executions.put(execution, run);
         serials.merge(serial, 1, Integer::sum);
+        if (!wasLastRunShort) {
+            mark(run);
+        }
+    }
+
+    /** Marks the runs that have become long, and returns the nanoseconds until the next check. */
+    long markLongRuns() {
+        long now = index.now().nanos();
+        JobOwner self = executions.isEmpty() ? null : index.findOwner(index.self);
+        if (self == null || self.lanes.size() < 2) {
+            return Long.MAX_VALUE;
+        } else if (now - markedAt >= LONG_NANOS) {
+            markedAt = now;
+            executions.values().stream().takeWhile(this::isLong).forEach(this::mark);
+        }
+        return markedAt + LONG_NANOS - now;
+    }
+
+    private boolean isLong(Run run) {
+        return index.now().nanos() - run.startedAt >= LONG_NANOS;
+    }
+
+    /** An adopter can tell which jobs of one lane this member was running, but not how several lanes shared its worker. */
+    private void mark(Run run) {
+        JobEntry entry = index.get(run.key, run.serial);
+        if (entry != null && isUnmarkedOwnAttempt(entry, run) && sharesWorkerWithOtherLane(entry)) {
+            table.update(entry, entry.state.with(JobState.Phase.RUNNING, index.self));
+        }
+    }
+
+    private boolean isUnmarkedOwnAttempt(JobEntry entry, Run run) {
+        return entry.call != 0
+                && index.isMine(entry)
+                && !entry.state.isRunning()
+                && entry.state.attempts() < run.attempt;
+    }
+
+    private boolean sharesWorkerWithOtherLane(JobEntry entry) {
+        return entry.queue.lanes.stream()
+                .anyMatch(lane -> lane != entry.lane
+                        && lane.key.group() != JobLane.RUNNING
+                        && lane.owner.origin.equals(index.self));
     }
 
     /** Takes over the running jobs of owners that are gone, and marks this member's own once it has left. */
@@ -87,6 +137,7 @@ final class WorkerTracker {
         if (run == null) {
             return null;
         }
+        wasLastRunShort = !isLong(run);
         JobEntry entry = index.get(run.key, run.serial);
         boolean isMine = entry != null && index.isMine(entry);
         if (status == Status.COMPLETED && !isMine) {
