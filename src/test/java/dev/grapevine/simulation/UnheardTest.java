@@ -23,6 +23,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A subscriber is told when a publisher may have said more than it heard. */
@@ -127,6 +128,23 @@ class UnheardTest {
         assertThat(given.size() == 1000 || given.get(given.size() - 1).matches("from .*|.* to 1000"))
                 .as("%d given, no gap", given.size())
                 .isTrue();
+    }
+
+    /** With two members, nobody is left to tell the subscriber that it was removed. */
+    @ParameterizedTest
+    @CsvSource({"2, 8", "2, 25", "3, 8", "3, 25"})
+    void aPausedSubscriberGetsTheMessagesOfAKilledPublisherOrAGap(int members, int seconds) {
+        Seeds.run("UnheardTest", 20, seed -> {
+            SimulatedCluster cluster = start(members, NodeSettings.DEFAULT, seed);
+            List<String> given = listen(cluster, Order.PUBLISHER);
+            cluster.stall(0, Duration.ofSeconds(seconds));
+            cluster.advance(Duration.ofSeconds(seconds - 2));
+            say(cluster, 1, 2);
+            cluster.advance(Duration.ofSeconds(1));
+            cluster.crash(1);
+            cluster.advance(Duration.ofSeconds(30));
+            assertThat(given).as("seed %d", seed).isIn(List.of("from 1"), List.of("1", "2", "from 3"));
+        });
     }
 
     @Test
