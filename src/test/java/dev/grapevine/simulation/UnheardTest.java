@@ -148,6 +148,22 @@ class UnheardTest {
     }
 
     @Test
+    void aShortPauseCausesNoGapForADeployOrALaterKill() {
+        Seeds.run("UnheardTest", 20, seed -> {
+            SimulatedCluster cluster = start(4, NodeSettings.DEFAULT, seed);
+            List<Delivery<String>> given = new ArrayList<>();
+            topic(cluster.node(0), Order.PUBLISHER).deliveries().subscribe(given::add);
+            cluster.stall(0, Duration.ofSeconds(3));
+            cluster.advance(Duration.ofSeconds(1));
+            cluster.stop(1);
+            cluster.advance(Duration.ofSeconds(4));
+            cluster.crash(2);
+            cluster.advance(Duration.ofSeconds(30));
+            assertThat(given).as("seed %d", seed).isEmpty();
+        });
+    }
+
+    @Test
     void whoGreetsANewcomerAndStopsAtOnceIsHeard() {
         Seeds.run("UnheardTest", 20, seed -> {
             SimulatedCluster cluster = start(5, NodeSettings.DEFAULT, seed);
