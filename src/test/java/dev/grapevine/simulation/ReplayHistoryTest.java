@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -186,6 +187,39 @@ class ReplayHistoryTest {
                 .endsWith(CAUGHT_UP);
         cluster.advance(SOON);
         assertThat(seen).endsWith(CAUGHT_UP, start(cluster, 1, 2), "early");
+    }
+
+    /** The member is declared dead before or after the replay stops waiting for it. */
+    @ParameterizedTest
+    @CsvSource({"0, false", "0, true", "4, false", "4, true"})
+    void aSilentMemberThatDiesIsOneGap(int silentSeconds, boolean hasPublished) {
+        SimulatedCluster cluster = start(builder(3, 1));
+        if (hasPublished) {
+            publish(cluster, 0, "room", "early");
+        }
+        cluster.advance(SOON);
+        cluster.partition(Set.of(0), Set.of(1, 2));
+        cluster.advance(Duration.ofSeconds(silentSeconds));
+
+        List<Object> seen = replay(topic(cluster, 2, "room"));
+        cluster.advance(Duration.ofSeconds(40));
+
+        Gap<String> gap = new Gap<>("room", cluster.origin(0), Priority.NORMAL, 1, 0, Gap.Reason.LOST);
+        assertThat(withoutStarts(seen)).containsExactly(gap, CAUGHT_UP);
+    }
+
+    @Test
+    void aSilentMemberThatAnswersAndLaterDiesIsAnotherGap() {
+        SimulatedCluster cluster = start(builder(3, 1));
+        cluster.stall(0, Duration.ofSeconds(5));
+        List<Object> seen = replay(topic(cluster, 2, "room"));
+        cluster.advance(Duration.ofSeconds(20));
+
+        cluster.partition(Set.of(0), Set.of(1, 2));
+        cluster.advance(Duration.ofSeconds(40));
+
+        Gap<String> gap = new Gap<>("room", cluster.origin(0), Priority.NORMAL, 1, 0, Gap.Reason.LOST);
+        assertThat(seen).containsExactly(gap, CAUGHT_UP, gap);
     }
 
     @Test

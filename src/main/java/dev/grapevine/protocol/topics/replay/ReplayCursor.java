@@ -322,19 +322,18 @@ final class ReplayCursor {
     void reportUnheard(Effects out) {
         boolean mayLackTail = isUnheard || (next != begin && sources.isUnheard(origin));
         if (mayLackTail) {
-            reportOpenEnd(out);
+            reportOpenEnd(false, out);
         }
     }
 
     /** Reports that the rest may be missing because no source responds, and stops being served. */
     void reportSilence(Effects out) {
         suspend();
-        reportOpenEnd(out);
+        reportOpenEnd(true, out);
     }
 
-    private void reportOpenEnd(Effects out) {
-        long from = isUnresolved() ? 1 : next;
-        replay.giveUp(new Effect.Gap(name, origin, from, from - 1), out);
+    private void reportOpenEnd(boolean isSilence, Effects out) {
+        replay.openEnd(origin, name, isUnresolved() ? 1 : next, isSilence, out);
     }
 
     /** Returns the next sequence, or {@link ReplaySession#ANYWHERE} if the start of the stream may still move back. */

@@ -47,6 +47,9 @@ final class ReplaySession {
     /** The publishers with history beyond {@link Limits#REPLAY_STREAMS}, and whether that was reported. */
     private final Map<Origin, Boolean> overflowed = new LinkedHashMap<>();
 
+    /** The starts of the open-ended gaps that may be due twice: for a silence, and for the death that ends it. */
+    private final Map<Stream, Long> openEnds = new HashMap<>();
+
     private @Nullable ReplayMerge merge;
     private int demand;
     private boolean awaitsDemand;
@@ -142,6 +145,7 @@ final class ReplaySession {
 
     /** Handles the end of a publisher's report. */
     void foundAll(Origin origin) {
+        openEnds.keySet().removeIf(stream -> stream.origin.equals(origin)); // from now on, a gap is a new loss
         behind.values().stream()
                 .filter(cursor -> cursor.origin().equals(origin))
                 .forEach(ReplayCursor::foundAll);
@@ -232,7 +236,7 @@ final class ReplaySession {
         } else {
             long from =
                     live.containsKey(stream) || !mayReplay(name) ? Math.max(next, live.getOrDefault(stream, 1L)) : 1;
-            giveUp(new Effect.Gap(name, publisher, from, from - 1), out);
+            openEnd(publisher, name, from, survey.isWaiting(), out);
         }
     }
 
@@ -274,6 +278,18 @@ final class ReplaySession {
 
     void giveUp(Effect.Gap gap, Effects out) {
         out.add(new Effect.ReplayGap(subscription, gap));
+    }
+
+    /** Reports an open-ended gap, unless the publisher's silence or death has just caused the same one. */
+    void openEnd(Origin origin, String name, long from, boolean mayRepeat, Effects out) {
+        Stream stream = new Stream(origin, name);
+        Long reported = openEnds.remove(stream);
+        if (reported == null || reported != from) {
+            giveUp(new Effect.Gap(name, origin, from, from - 1), out);
+            if (mayRepeat && openEnds.size() < Limits.REPLAY_STREAMS) {
+                openEnds.put(stream, from);
+            }
+        }
     }
 
     boolean hasEndedHistory() {

@@ -279,7 +279,7 @@ class ReplayTest {
         node.memberGone(ANN);
         node.unheard(ANN);
         assertThat(node.after(Duration.ofMillis(50)))
-                .containsExactly(replayGap(ANN, 1, 0), CAUGHT_UP, started(ANN, 11, 11), replayGap(ANN, 1, 0));
+                .containsExactly(replayGap(ANN, 1, 0), CAUGHT_UP, started(ANN, 11, 11));
 
         node.linkUp(ANN);
 
