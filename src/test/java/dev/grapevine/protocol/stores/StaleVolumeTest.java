@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members that return after the tombstones of their stores were evicted. There is capacity for 100 tombstones. */
@@ -167,6 +168,83 @@ class StaleVolumeTest {
         assertEverywhere("later", Map.of("k", "v"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"30, true", "30, false", "3600, true", "3600, false"})
+    void theLastWriteOfALostMemberWithAFastClockStaysRemoved(int secondsAhead, boolean isKilled) {
+        int writer = isKilled ? 2 : 3;
+        writeFlagWithFastClock(writer, secondsAhead);
+        if (isKilled) {
+            net.replace(writer);
+        }
+        net.write(0, FLAG, "on", null);
+        churn(300, 0, 1);
+        heal();
+        assertEverywhere(FLAG, Map.of());
+    }
+
+    /** A log that ends with the removal has no time for the tombstone. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theWriteOfAFastClockStaysRemovedAfterARestartFromDisk(boolean isRemovedBefore) {
+        writeFlagWithFastClock(2, 3600);
+        if (isRemovedBefore) {
+            net.write(2, FLAG, "on", null);
+            net.run(2);
+        }
+        List<StoredState> volume = net.core(0).registry.capture();
+        IntStream.range(0, 3).forEach(net::replace);
+        start(0, volume);
+        if (!isRemovedBefore) {
+            net.write(0, FLAG, "on", null);
+        }
+        churn(300, 0);
+        heal();
+        assertEverywhere(FLAG, Map.of());
+    }
+
+    @Test
+    void theWriteOfAFastClockStaysRemovedIfOnlyADigestReportedTheRemoval() {
+        net.skewMillis[2] = 3_600_000;
+        churn(20, 2);
+        isolate(1);
+        net.write(2, FLAG, "on", "v");
+        net.run(10);
+        isolate(3);
+        net.write(2, FLAG, "on", null);
+        net.link(1, 2);
+        net.run(2);
+        List.of(0, 2).forEach(net::replace);
+        churn(300, 1);
+        heal();
+        assertEverywhere(FLAG, Map.of());
+    }
+
+    @Test
+    void aSlowClockDoesNotUseUpTheCapacity() {
+        List<StoredState> volume = removeFlagAfterCrashOf3();
+        net.skewMillis[1] = -3_600_000;
+        net.replace(1);
+        heal();
+        churn(300, 1);
+        stop(1);
+        start(3, volume);
+        heal();
+        assertEverywhere(FLAG, Map.of());
+    }
+
+    @Test
+    void crashedWritersDoNotUseUpTheCapacity() {
+        List<StoredState> volume = removeFlagAfterCrashOf3();
+        for (int crash = 0; crash < 4; crash++) {
+            churn(60, 1);
+            net.replace(1);
+            heal();
+        }
+        start(3, volume);
+        heal();
+        assertEverywhere(FLAG, Map.of());
+    }
+
     @Test
     void aNewMemberFetchesTheHorizonsBeforeTheTombstones() {
         churn(50, 0, 1, 2);
@@ -300,6 +378,26 @@ class StaleVolumeTest {
         net.write(0, FLAG, "on", null);
         net.run(1000);
         return volume;
+    }
+
+    /** No horizon covers the entry, so only its tombstone can tell that it was removed. */
+    private List<StoredState> removeFlagAfterCrashOf3() {
+        net.write(3, FLAG, "on", "v");
+        net.run(1000);
+        List<StoredState> volume = net.core(3).registry.capture();
+        net.replace(3);
+        net.write(0, FLAG, "on", null);
+        net.run(1000);
+        return volume;
+    }
+
+    /** Writes after the writer's last horizon, and cuts off member 3 with the entry. */
+    private void writeFlagWithFastClock(int writer, int secondsAhead) {
+        net.skewMillis[writer] = secondsAhead * 1000L;
+        churn(20, writer);
+        net.write(writer, FLAG, "on", "v");
+        net.run(10);
+        isolate(3);
     }
 
     /** Creates and empties a store per job. */

@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.stores.replica;
 
 import dev.grapevine.clock.HybridTimestamp;
+import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotMap;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.crdt.Sibling;
@@ -72,6 +73,16 @@ public final class HorizonTable {
     boolean reaches(Origin writer, HybridTimestamp stamp) {
         Horizon horizon = byWriter.get(writer);
         return horizon != null && stamp.compareTo(horizon.upTo()) <= 0;
+    }
+
+    /** Stands in for unknown timestamps: returns a time from now on that only the writers' next horizons reach. */
+    public long after(CausalContext applied, long wallMillis) {
+        Set<Origin> writers = byWriter.isEmpty() ? Set.of() : DotSet.of(applied).named();
+        return writers.stream()
+                .map(byWriter::get)
+                .mapToLong(last ->
+                        last == null || last.isClosed() ? 0 : last.upTo().millis() + 1)
+                .reduce(wallMillis, Math::max);
     }
 
     /** Returns whether a write is known to have been removed. */
