@@ -136,7 +136,7 @@ public final class VisibleEntries {
 
     /** Returns whether an origin is this member, or the successor that it adopted after being pruned. */
     private boolean isOwn(Origin writer) {
-        return writer.id().equals(self.id()) && writer.epoch() >= self.epoch();
+        return writer.equals(self) || (writer.id().equals(self.id()) && isPresent.test(writer));
     }
 
     private void noteLost(Bytes key, Sibling sibling, Origin by) {

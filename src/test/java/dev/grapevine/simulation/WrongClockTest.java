@@ -3,6 +3,8 @@ package dev.grapevine.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.replicated.Presence;
+import dev.grapevine.replicated.Present;
 import dev.grapevine.replicated.ReplicatedMap;
 import java.time.Duration;
 import java.util.HashMap;
@@ -75,6 +77,40 @@ class WrongClockTest {
         assertThat(map(cluster, 0).get("k")).isEqualTo("new");
         assertThat(cluster.node(1).currentHealth().clocksAhead()).isEmpty();
         assertThat(map(cluster, 1).get("k")).isEqualTo("new");
+    }
+
+    /** The member has a horizon, so it writes under a later epoch once its clock is set back. */
+    @Test
+    @Tag("full")
+    void aRestartWithTheNextEpochKeepsItsWritesAndEndsTheEarlierPresence() {
+        SimulatedCluster cluster = cluster(10, 2);
+        for (int job = 0; job < 2400; job++) {
+            ReplicatedMap<String, String> steps = cluster.node(0).map("job " + job, Codecs.utf8());
+            steps.put("step", "1").then(steps.remove("step")).subscribe();
+            cluster.advance(Duration.ofMillis(2));
+        }
+        cluster.advance(SECONDS);
+        cluster.faults().clock(0, Duration.ofHours(-1));
+        map(cluster, 0).putAll(Map.of("a", "v", "b", "v", "c", "v")).subscribe();
+        users(cluster, 0).track("ann", "phone").subscribe();
+        cluster.advance(SECONDS);
+        long epoch = cluster.origin(0).epoch();
+
+        cluster.crash(0);
+        cluster.restart(0);
+        map(cluster, 0).putAll(Map.of("d", "v", "e", "v", "f", "v")).subscribe();
+        users(cluster, 0).track("bob", "phone").subscribe();
+        cluster.advance(Duration.ofSeconds(70));
+
+        assertThat(cluster.origin(0).epoch()).isEqualTo(epoch + 1);
+        for (int node = 0; node < 2; node++) {
+            assertThat(map(cluster, node).snapshot()).containsOnlyKeys("a", "b", "c", "d", "e", "f");
+            assertThat(users(cluster, node).snapshot()).extracting(Present::key).containsExactly("bob");
+        }
+    }
+
+    private static Presence<String, String> users(SimulatedCluster cluster, int node) {
+        return cluster.node(node).presence("users", Codecs.utf8(), Codecs.utf8());
     }
 
     @Test

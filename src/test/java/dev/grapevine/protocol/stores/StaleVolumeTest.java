@@ -246,6 +246,24 @@ class StaleVolumeTest {
     }
 
     @Test
+    void runsWithConsecutiveEpochsKeepTheirWritesWhileTheClockIsBehind() {
+        Map<String, String> written = new TreeMap<>();
+        net.epochOfNextStart = net.core(0).registry.writer().epoch();
+        for (int run = 0; run < 4; run++) {
+            churn(20, 0);
+            net.skewMillis[0] -= 3_600_000;
+            net.write(0, FLAG, "late " + run, "v");
+            run(100);
+            net.epochOfNextStart++;
+            net.restart(0);
+            net.write(0, FLAG, "early " + run, "v");
+            heal();
+            written.putAll(Map.of("late " + run, "v", "early " + run, "v"));
+        }
+        assertEverywhere(FLAG, written);
+    }
+
+    @Test
     void aNewMemberFetchesTheHorizonsBeforeTheTombstones() {
         churn(50, 0, 1, 2);
         stop(3);

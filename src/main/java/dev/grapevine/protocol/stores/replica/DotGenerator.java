@@ -18,6 +18,7 @@ public final class DotGenerator {
     private final DotSet context;
 
     private final HorizonTable horizons;
+    private final WriterRegistry writers;
 
     /** The origin that this member writes as. It changes when it was pruned, or the clock is behind its horizon. */
     private Origin writer;
@@ -36,7 +37,8 @@ public final class DotGenerator {
     /** The highest counter that any other member had applied when this one lost its last link. */
     private long heard;
 
-    DotGenerator(Origin self, long counter, DotSet context, HorizonTable horizons) {
+    DotGenerator(Origin self, long counter, DotSet context, HorizonTable horizons, WriterRegistry writers) {
+        this.writers = writers;
         this.horizons = horizons;
         this.writer = self;
         this.counter = counter;
@@ -74,7 +76,8 @@ public final class DotGenerator {
         while (context.hasPruned(writer) || horizons.reaches(writer, stamp)) {
             recordUse();
             highest = null;
-            writer = context.successor(writer, clock.now(now.wallMillis()).millis());
+            writer = writers.successor(
+                    writer, context, clock.now(now.wallMillis()).millis());
             counter = 0;
             replicated = 0;
             heard = 0;

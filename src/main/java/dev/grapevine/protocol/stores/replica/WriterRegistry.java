@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.stores.replica;
 
+import dev.grapevine.crdt.DotSet;
 import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.membership.MemberId;
@@ -22,10 +23,16 @@ public final class WriterRegistry {
 
     private static final long HOUR_NANOS = 3_600_000_000_000L;
 
+    /** The epochs that follow this run's are left to later runs, which may simply count up. A prime, unlike their steps. */
+    private static final long RESERVED_EPOCHS = 10_007;
+
     private final Origin self;
     private final DeadMembers absentees;
     private final long startedAt;
     private final TreeMap<MemberId, Origin> present = new TreeMap<>();
+
+    /** The highest epoch that this run has written under. Higher ones with its id belong to other runs. */
+    private long lastOwnEpoch;
 
     private int expected;
 
@@ -55,6 +62,7 @@ public final class WriterRegistry {
         this.startedAt = now.nanos();
         this.peakAt = startedAt;
         this.self = self;
+        this.lastOwnEpoch = self.epoch();
         present.put(self.id(), self);
     }
 
@@ -171,8 +179,21 @@ public final class WriterRegistry {
                 || (now.wallMillis() <= minorityUntil && written <= minorityFrom + MARGIN_MILLIS);
     }
 
+    /**
+     * Adopts the origin that follows one of this run's, because a reused dot would be dropped as a duplicate. While the
+     * time is not past the reserved epochs, runs stay apart by keeping the remainder of their own epoch.
+     */
+    public Origin successor(Origin writer, DotSet context, long millis) {
+        long epoch = context.successor(writer, millis).epoch();
+        if (millis - self.epoch() < RESERVED_EPOCHS) {
+            epoch += Math.floorMod(self.epoch() - epoch, RESERVED_EPOCHS);
+        }
+        lastOwnEpoch = Math.max(lastOwnEpoch, epoch);
+        return new Origin(self.id(), epoch);
+    }
+
     public boolean isOwn(Origin writer) {
-        return writer.id().equals(self.id()) && writer.epoch() >= self.epoch();
+        return writer.id().equals(self.id()) && writer.epoch() >= self.epoch() && writer.epoch() <= lastOwnEpoch;
     }
 
     /** Returns whether any run of a member is present. */
@@ -188,10 +209,10 @@ public final class WriterRegistry {
 
     /**
      * Returns whether an origin is a member, or the successor that a pruned member adopted. Earlier epochs do not
-     * count.
+     * count. Only a member itself can tell its successors from those of its earlier runs.
      */
     public boolean isPresent(Origin writer) {
         Origin member = present.get(writer.id());
-        return member != null && writer.epoch() >= member.epoch();
+        return self.equals(member) ? isOwn(writer) : member != null && writer.epoch() >= member.epoch();
     }
 }
