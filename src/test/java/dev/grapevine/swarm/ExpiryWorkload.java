@@ -53,9 +53,14 @@ final class ExpiryWorkload extends Workload {
                             "an entry lasts for its TTL",
                             map.containsKey(login.key),
                             detail,
-                            unless("no copy survived", () -> !timeline.survives(login.writer, login.at)));
+                            unless("no copy survived", () -> !timeline.survives(login.writer, login.at)),
+                            run.clocks.unlessWrongBy(login.deadline - run.clockSkew() - now()));
                 } else if (now() > login.deadline + run.clockSkew()) {
-                    audit.check("an entry expires", !map.containsKey(login.key), detail);
+                    audit.check(
+                            "an entry expires",
+                            !map.containsKey(login.key),
+                            detail,
+                            run.clocks.unlessWrongBy(now() - login.deadline - run.clockSkew()));
                 }
             }
         }

@@ -33,7 +33,10 @@ record Fault(Kind kind, long at, long duration, List<Integer> hosts) {
         LOSSY_LINK,
         FORGET_CONNECTIONS,
         /** Drops, duplicates and reorders frames everywhere, as full outboxes and replaced connections do. */
-        UNRELIABLE_FRAMES
+        UNRELIABLE_FRAMES,
+        /** This kind and the next step the hosts' wall clocks by one of {@link Clocks#ERRORS}, and later correct them. */
+        FAST_CLOCK,
+        SLOW_CLOCK
     }
 
     @Override

@@ -62,6 +62,7 @@ final class FaultInjector {
                         ? hosts.flatMap(host -> impair(host, fault)).then()
                         : Mono.empty();
             case PAUSE, THIN_LINK, LOSSY_LINK, FORGET_CONNECTIONS -> impair(first, fault);
+            case FAST_CLOCK, SLOW_CLOCK -> stepClocks(fault);
             case UNRELIABLE_FRAMES -> {
                 timeline.add(fault.kind(), fault.duration(), (a, b) -> true);
                 cluster.faults().loss(0.03).duplication(0.03).reordering(0.03);
@@ -70,6 +71,13 @@ final class FaultInjector {
                                 over -> cluster.faults().loss(0).duplication(0).reordering(0));
             }
         };
+    }
+
+    /** The timeline omits this fault, so that it excuses only the promises that depend on wall clocks. */
+    private Mono<?> stepClocks(Fault fault) {
+        long error = Clocks.error(fault.duration(), fault.kind() == Fault.Kind.FAST_CLOCK);
+        fault.hosts().forEach(host -> run.clocks.step(host, error));
+        return delay(fault.duration()).doOnNext(over -> fault.hosts().forEach(host -> run.clocks.step(host, -error)));
     }
 
     private Mono<?> cut(Fault fault, List<Integer> hosts, List<Integer> from) {

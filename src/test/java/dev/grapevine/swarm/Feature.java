@@ -23,5 +23,8 @@ enum Feature {
     LOW_MAX_PEERS,
     /** Members keep their ids when they restart. */
     STABLE_IDS,
-    CLOCK_SKEW
+    /** The wall clocks differ by up to 4 s. */
+    CLOCK_SKEW,
+    /** One host's wall clock is fast or slow by one of {@link Clocks#ERRORS} throughout. */
+    WRONG_CLOCK
 }

@@ -6,6 +6,7 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.queue.DeadJob;
 import dev.grapevine.queue.JobOptions;
 import dev.grapevine.queue.QueueOptions;
+import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.simulation.SimulationRandom;
 import dev.grapevine.swarm.Audit.Waiver;
@@ -17,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import reactor.core.publisher.Mono;
 
 /** Every instance enqueues and works. Each accepted job must end as done or as a dead letter. */
@@ -68,7 +70,8 @@ final class JobWorkload extends Workload {
         Supplier<String> detail = () -> ticket + " on " + worker + " at " + now();
         Waiver[] waivers = {timeline.unlessFaultSince(ticket.at), unlessDownSince(ticket.at)};
         started.set(ticket.number);
-        audit.check("a job is not early", now() >= ticket.at + ticket.delay - run.clockSkew() - 1, detail);
+        long early = ticket.at + ticket.delay - run.clockSkew() - 1 - now();
+        audit.check("a job is not early", early <= 0, detail, run.clocks.unlessWrongBy(early));
         audit.check(
                 "a job that is done or cancelled does not run",
                 !done.get(ticket.number) && !cancelled.get(ticket.number),
@@ -152,6 +155,9 @@ final class JobWorkload extends Workload {
                             "a job starts promptly",
                             started.get(ticket.number),
                             ticket::toString,
+                            unless(
+                                    "its delay follows a wrong clock",
+                                    () -> ticket.delay > 0 && run.clocks.wereWrongBy(1)),
                             timeline.unlessFaultSince(ticket.at),
                             unlessDownSince(ticket.at)));
         }
@@ -162,7 +168,9 @@ final class JobWorkload extends Workload {
         long began = now();
         drainUntil(began + 15_000);
         long late = lateJobs();
+        boolean hasTimers = unfinished(stats -> stats.delayed() + stats.retrying()) > 0;
         drainUntil(began + 900_000);
+        boolean awaitsClock = hasTimers && run.clocks.wereWrongBy(now() - began - 15_000);
         audit.check(
                 "a healed queue drains promptly",
                 now() - began <= 15_000,
@@ -174,18 +182,25 @@ final class JobWorkload extends Workload {
                         "stale members wait",
                         () -> isIdle()
                                 && plan.has(Feature.STORAGE)
-                                && unlessDownSince(0).applies().getAsBoolean()));
+                                && unlessDownSince(0).applies().getAsBoolean()),
+                unless("a delay or a backoff follows a wrong clock", () -> awaitsClock));
         for (Instance instance : timeline.servingSince(now())) {
             Map<Integer, DeadJob<String>> dead = run.cluster.await(
                     queue(instance, Kind.PLAIN).deadJobs().collectMap(job -> number(job.value())),
                     Duration.ofSeconds(5));
             dead.forEach((number, letter) -> audit.check(
                     "only a failing job is given up", tickets.get(number).kind == Kind.BROKEN, letter::error));
+            long missing = accepted.stream()
+                    .filter(receipt -> !done.get(receipt.ticket.number)
+                            && !dead.containsKey(receipt.ticket.number)
+                            && hasSurvivingCopy(receipt))
+                    .count();
             accepted.forEach(receipt -> audit.check(
                     "an accepted job is done or a dead letter",
                     done.get(receipt.ticket.number) || dead.containsKey(receipt.ticket.number),
                     () -> receipt + " at " + instance,
-                    unless("no copy survived", () -> !hasSurvivingCopy(receipt))));
+                    unless("no copy survived", () -> !hasSurvivingCopy(receipt)),
+                    unless("it is still queued for a wrong clock", () -> awaitsClock && missing <= unfinished())));
         }
     }
 
@@ -221,9 +236,13 @@ final class JobWorkload extends Workload {
     }
 
     private long unfinished() {
+        return unfinished(stats -> stats.waiting() + stats.delayed() + stats.retrying());
+    }
+
+    private long unfinished(ToLongFunction<QueueStats> count) {
         return timeline.servingSince(now()).stream()
                 .map(instance -> queue(instance, Kind.PLAIN).stats())
-                .mapToLong(stats -> stats.waiting() + stats.delayed() + stats.retrying())
+                .mapToLong(count)
                 .max()
                 .orElse(0);
     }

@@ -29,6 +29,7 @@ import reactor.core.publisher.Mono;
 final class LeaseWorkload extends Workload {
 
     private static final Duration PERIOD = Duration.ofSeconds(4);
+    private static final Duration ONCE = Duration.ofHours(1);
 
     private record Term(Instance holder, Lease lease, long at) {}
 
@@ -82,13 +83,11 @@ final class LeaseWorkload extends Workload {
         return body.doOnTerminate(() -> working.remove(term)).doOnCancel(() -> working.remove(term));
     }
 
-    private Waiver[] waivers(long since) {
-        return new Waiver[] {
-            unless(
-                    "all() in a partition",
-                    () -> !plan.has(Feature.EXPECTED_MEMBERS) && !timeline.isConnectedSince(since)),
-            run.membership.unlessRefounded()
-        };
+    private Waiver[] waivers(long since, Waiver... others) {
+        Waiver partition = unless(
+                "all() in a partition", () -> !plan.has(Feature.EXPECTED_MEMBERS) && !timeline.isConnectedSince(since));
+        return Stream.concat(Stream.of(partition, run.membership.unlessRefounded()), Stream.of(others))
+                .toArray(Waiver[]::new);
     }
 
     @Override
@@ -99,6 +98,7 @@ final class LeaseWorkload extends Workload {
         Waiver staleClaim = unlessStaleClaim();
         String name = "name-" + now() / 4_000;
         long began = now();
+        Waiver clockStep = run.clocks.unlessSetForwardSince(began - 10_000); // the lost claim must expire first
         switch (random.nextInt(4)) {
             case 0 ->
                 call(
@@ -106,7 +106,8 @@ final class LeaseWorkload extends Workload {
                         "a free lock",
                         PROMPT,
                         leases.run("of " + instance, Duration.ofSeconds(5), lease -> work(instance, lease, body)),
-                        minority);
+                        minority,
+                        clockStep);
             case 1 ->
                 call(
                         instance,
@@ -114,6 +115,7 @@ final class LeaseWorkload extends Workload {
                         2 * PROMPT,
                         leases.run("lock", Duration.ofSeconds(5), lease -> work(instance, lease, body)),
                         minority,
+                        clockStep,
                         staleClaim);
             case 2 ->
                 call(
@@ -123,19 +125,24 @@ final class LeaseWorkload extends Workload {
                         leases.tryRun("lock", lease -> work(instance, lease, body))
                                 .takeUntilOther(instance.delay(random.nextLong(4_000))),
                         minority,
+                        clockStep,
                         staleClaim);
             default ->
                 call(
                         instance,
                         "once",
                         PROMPT,
-                        leases.once(name, Duration.ofHours(1))
+                        leases.once(name, ONCE)
                                 .doOnNext(isFirst -> audit.check(
                                         "a name has one first caller",
                                         isFirst ? usedNames.add(name) : usedNames.contains(name),
                                         () -> name + " gave " + isFirst + " to " + instance + " at " + now(),
-                                        waivers(began - 4_000))),
-                        minority);
+                                        waivers(
+                                                began - 4_000,
+                                                run.clocks.unlessWrongBy(
+                                                        ONCE.toMillis() - 2 * run.clockSkew() - 10_000)))),
+                        minority,
+                        clockStep);
         }
     }
 
@@ -169,7 +176,8 @@ final class LeaseWorkload extends Workload {
                     "a schedule runs",
                     now() - lastRunAt <= PERIOD.toMillis() + PROMPT,
                     () -> "its last run began at " + lastRunAt + ", now is " + now(),
-                    run.membership.unlessMinority(instance));
+                    run.membership.unlessMinority(instance),
+                    run.clocks.unlessWrongBy(now() - lastRunAt - PERIOD.toMillis() - PROMPT));
         }
         for (Instant time : ran.isEmpty() ? ran : ran.headSet(ran.last())) {
             Stream.iterate(time.plus(PERIOD), next -> !ran.contains(next), next -> next.plus(PERIOD))

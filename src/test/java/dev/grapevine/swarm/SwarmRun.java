@@ -41,6 +41,7 @@ final class SwarmRun {
     final Plan plan;
     final SimulatedCluster cluster;
     final Timeline timeline;
+    final Clocks clocks;
     final Audit audit = new Audit();
     final MembershipWorkload membership;
 
@@ -52,6 +53,7 @@ final class SwarmRun {
         this.plan = plan;
         cluster = startCluster();
         timeline = new Timeline(cluster);
+        clocks = new Clocks(cluster, plan);
         membership = new MembershipWorkload(this);
         workloads.add(membership);
         use(plan.has(TOPICS) || plan.has(BACKPRESSURE), TopicWorkload::new);
