@@ -446,7 +446,7 @@ public sealed interface AntiEntropyFrame extends Frame
         /**
          * A store and the operations applied to it.
          *
-         * @param emptiedAt the wall-clock time at which it was compacted, or 0 if it is open
+         * @param emptiedAt a time after its last write, on its writers' clocks, or 0 if it is open
          */
         public record Item(String name, CausalContext context, long emptiedAt) {
             /** An upper bound of the encoded size in bytes. */
