@@ -106,7 +106,13 @@ public final class DialAttempt {
         if (to.acceptor() == null || network.isRejected(from, to)) {
             answer(to, travel + travel(to), () -> refusedByHost(to));
         } else {
+            var process = to.process();
             network.post(to.thread(), travel, () -> arrived(to, hello, extension));
+            network.post(fromThread, travel, () -> {
+                if (process.isKilled()) { // while the hello was in flight, so its host resets the connection
+                    answer(to, travel, () -> fail(DialFailure.CLOSED, "the connection was reset"));
+                }
+            });
         }
     }
 
@@ -119,7 +125,6 @@ public final class DialAttempt {
         return nanos;
     }
 
-    /** Also used if the peer died while the hello was in flight, in which case its host answers. */
     private void answer(SimulatedHost to, long delay, Runnable answer) {
         if (!network.isBlocked(to, from)) {
             network.post(fromThread, delay, answer);
