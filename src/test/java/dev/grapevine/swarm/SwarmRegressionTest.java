@@ -1,9 +1,11 @@
 package dev.grapevine.swarm;
 
 import static dev.grapevine.swarm.Fault.Kind.DEPLOY;
+import static dev.grapevine.swarm.Fault.Kind.FORGET_CONNECTIONS;
 import static dev.grapevine.swarm.Fault.Kind.FULL_DISK;
 import static dev.grapevine.swarm.Fault.Kind.KILL;
 import static dev.grapevine.swarm.Fault.Kind.LEAVE_AND_STOP;
+import static dev.grapevine.swarm.Fault.Kind.LOSE_DISK;
 import static dev.grapevine.swarm.Fault.Kind.LOSSY_LINK;
 import static dev.grapevine.swarm.Fault.Kind.ONE_WAY;
 import static dev.grapevine.swarm.Fault.Kind.PARTITION;
@@ -13,6 +15,7 @@ import static dev.grapevine.swarm.Fault.Kind.POWER_CUT;
 import static dev.grapevine.swarm.Fault.Kind.REJECT;
 import static dev.grapevine.swarm.Fault.Kind.REJECT_PAIR;
 import static dev.grapevine.swarm.Fault.Kind.SCALE_OUT;
+import static dev.grapevine.swarm.Fault.Kind.SLOW_CLOCK;
 import static dev.grapevine.swarm.Fault.Kind.STOP;
 import static dev.grapevine.swarm.Fault.Kind.THIN_LINK;
 import static dev.grapevine.swarm.Feature.BACKPRESSURE;
@@ -30,6 +33,7 @@ import static dev.grapevine.swarm.Feature.STORAGE;
 import static dev.grapevine.swarm.Feature.SYNC_ALWAYS;
 import static dev.grapevine.swarm.Feature.TOPICS;
 import static dev.grapevine.swarm.Feature.TTL;
+import static dev.grapevine.swarm.Feature.WRONG_CLOCK;
 import static dev.grapevine.swarm.Feature.ZONES;
 import static dev.grapevine.swarm.Plan.plan;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -160,6 +164,32 @@ class SwarmRegressionTest {
                 .fault(LOSSY_LINK, 14261, 37767, 1)
                 .fault(KILL, 4108, 10388, 1)
                 .fault(DEPLOY, 31028, 10068, 0));
+    }
+
+    @Test
+    void aDialToAMemberThatIsKilledMeanwhileFailsPromptly() {
+        verify(plan(970803L, 3, LEASES, SYNC_ALWAYS, OLD_CLUSTER)
+                .fault(POWER_CUT, 12155, 7144, 2)
+                .fault(REJECT, 25119, 1512, 2, 0, 1)
+                .fault(SLOW_CLOCK, 27786, 20615, 2)
+                .fault(FULL_DISK, 27431, 713, 2)
+                .fault(FORGET_CONNECTIONS, 24517, 982, 1)
+                .fault(LOSE_DISK, 19300, 11423, 0));
+    }
+
+    @Test
+    void aLeaveReachesAMemberWithoutALinkToTheLeaver() {
+        verify(plan(970765L, 6, BACKPRESSURE, MAPS, LARGE_PAYLOADS, EXPECTED_MEMBERS, ONE_SEED, ZONES, LOW_MAX_PEERS)
+                .fault(LEAVE_AND_STOP, 30619, 422, 2)
+                .fault(KILL, 13890, 25156, 3)
+                .fault(KILL, 26085, 31596, 3)
+                .fault(LEAVE_AND_STOP, 57770, 27710, 1));
+    }
+
+    @Test
+    void aNewMemberInPartialViewModeStopsWithoutWaitingForSeedsThatItDoesNotDial() {
+        verify(plan(971542L, 5, TOPICS, REQUESTS, LARGE_PAYLOADS, STORAGE, OLD_CLUSTER, LOW_MAX_PEERS, WRONG_CLOCK)
+                .fault(DEPLOY, 19629, 24868, 4));
     }
 
     private static void verify(Plan plan) {

@@ -479,7 +479,11 @@ public final class SwimCore implements MemberView {
     private void confirmLeave(Origin from, Step step) {
         MemberRecord record = table.peek(from);
         if (record != null && record.status == MemberStatus.LEFT) {
-            step.emit(new Effect.Send(from, Lane.CONTROL, new MembershipFrame.LeaveAck(sender.rumorsFor(from))));
+            // The member would answer its own leave with another, until that rumor had used up its transmissions.
+            List<MemberRumor> rumors = sender.rumorsFor(from).stream()
+                    .filter(rumor -> !rumor.subject().equals(from))
+                    .toList();
+            step.emit(new Effect.Send(from, Lane.CONTROL, new MembershipFrame.LeaveAck(rumors)));
         } else {
             step.reject(RejectReason.INVALID_RUMOR, from, "leave frame without a Left rumor for its sender");
         }

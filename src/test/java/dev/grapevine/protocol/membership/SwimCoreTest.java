@@ -299,11 +299,10 @@ class SwimCoreTest {
     void anAnnouncedLeaveIsConfirmedAndTheLinkLeftOpen() {
         SwimScript script = linkedTo(two, three);
         List<Effect> effects = script.receive(two, new Leave(List.of(left(two, 0))));
-        assertThat(effects)
-                .containsExactly(changed(two, MemberStatus.LEFT), send(two, new LeaveAck(List.of(left(two, 0)))));
+        assertThat(effects).containsExactly(changed(two, MemberStatus.LEFT), send(two, new LeaveAck(List.of())));
         assertThat(script.receive(two, new Leave(List.of(left(two, 0)))))
                 .as("asked again, confirmed again")
-                .containsExactly(send(two, new LeaveAck(List.of(left(two, 0)))));
+                .containsExactly(send(two, new LeaveAck(List.of())));
         assertThat(script.linkDown(two, LinkLoss.LOST)).isEmpty();
         assertThat(script.refused(two)).isEmpty();
     }
