@@ -9,6 +9,7 @@ import dev.grapevine.simulation.SimulatedCluster;
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -16,6 +17,7 @@ import reactor.core.publisher.Mono;
 
 /** When the result of a lock arrives, relative to its release. */
 @NullMarked
+@Tag("ci")
 class FinishedLockTest {
 
     private static final Duration WAIT = ofSeconds(20);

@@ -17,6 +17,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,6 +28,7 @@ import reactor.core.publisher.Mono;
 
 /** Host 0 holds the data. New instances start while its name does not resolve, or while a firewall hides it. */
 @NullMarked
+@Tag("ci")
 class SilentSeedsTest {
 
     private static final long READY_TIMEOUT = 120_000;

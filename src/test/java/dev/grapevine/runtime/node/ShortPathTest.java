@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.reactivestreams.Subscription;
@@ -78,6 +79,7 @@ class ShortPathTest {
 
     @ParameterizedTest(name = "beside {0} idle maps")
     @ValueSource(ints = {0, 1_000})
+    @Tag("ci")
     void anIdleMemberDoesLittleMoreThanOneProbePerSecond(int maps) {
         fill(maps);
         steps.clear();
