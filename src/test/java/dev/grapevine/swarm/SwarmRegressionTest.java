@@ -1,6 +1,7 @@
 package dev.grapevine.swarm;
 
 import static dev.grapevine.swarm.Fault.Kind.DEPLOY;
+import static dev.grapevine.swarm.Fault.Kind.FAST_CLOCK;
 import static dev.grapevine.swarm.Fault.Kind.FORGET_CONNECTIONS;
 import static dev.grapevine.swarm.Fault.Kind.FULL_DISK;
 import static dev.grapevine.swarm.Fault.Kind.KILL;
@@ -17,6 +18,7 @@ import static dev.grapevine.swarm.Fault.Kind.REJECT_PAIR;
 import static dev.grapevine.swarm.Fault.Kind.SCALE_OUT;
 import static dev.grapevine.swarm.Fault.Kind.SLOW_CLOCK;
 import static dev.grapevine.swarm.Fault.Kind.STOP;
+import static dev.grapevine.swarm.Fault.Kind.STOP_AND_KILL;
 import static dev.grapevine.swarm.Fault.Kind.THIN_LINK;
 import static dev.grapevine.swarm.Feature.BACKPRESSURE;
 import static dev.grapevine.swarm.Feature.EXPECTED_MEMBERS;
@@ -190,6 +192,25 @@ class SwarmRegressionTest {
     void aNewMemberInPartialViewModeStopsWithoutWaitingForSeedsThatItDoesNotDial() {
         verify(plan(971542L, 5, TOPICS, REQUESTS, LARGE_PAYLOADS, STORAGE, OLD_CLUSTER, LOW_MAX_PEERS, WRONG_CLOCK)
                 .fault(DEPLOY, 19629, 24868, 4));
+    }
+
+    @Test
+    void aPausedMemberWithAFastClockGetsAGapForAPublisherThatCameAndWent() {
+        verify(plan(980004L, 2, BACKPRESSURE, STORAGE)
+                .fault(FAST_CLOCK, 0, 26055, 1)
+                .fault(SCALE_OUT, 29542, 1299, 1)
+                .fault(PAUSE, 11759, 32545, 1));
+    }
+
+    @Test
+    void aJoinerGetsAGapForAPublisherThatItsSideHadDeclaredDeadTooEarly() {
+        verify(plan(980974L, 5, TOPICS, REQUESTS, ZONES, SYNC_ALWAYS, OLD_CLUSTER)
+                .fault(REJECT, 10336, 35770, 2, 3, 4)
+                .fault(PARTITION_PAIR, 8680, 13546, 2)
+                .fault(LOSE_DISK, 22228, 11094, 3)
+                .fault(PAUSE, 24584, 861, 1)
+                .fault(STOP_AND_KILL, 6124, 9689, 1)
+                .fault(LOSE_DISK, 25199, 2055, 4));
     }
 
     private static void verify(Plan plan) {

@@ -68,6 +68,9 @@ final class MemberRecord {
     /** Whether it announced its own leave, which cannot be refuted. */
     boolean leftItself;
 
+    /** Whether it was never in the view, and the subscribers have received a gap for it. */
+    boolean wasMissed;
+
     private boolean returned;
     private long condemned = NEVER;
     private @Nullable Origin condemnedBy;

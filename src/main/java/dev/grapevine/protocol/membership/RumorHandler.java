@@ -40,6 +40,9 @@ final class RumorHandler {
     private final MetadataSync metadata;
     private @Nullable Long metLateAt;
 
+    /** When this member last heard that it was declared dead. */
+    private @Nullable Long returnedAt;
+
     RumorHandler(
             LocalMember self,
             MemberTable table,
@@ -62,6 +65,7 @@ final class RumorHandler {
         if (RumorPrecedence.isInvalid(claim)) {
             step.reject(RejectReason.INVALID_RUMOR, from, "invalid rumor: " + claim);
         } else if (self.has(subject)) {
+            returnedAt = claim instanceof MemberRumor.Dead ? Long.valueOf(step.now()) : returnedAt;
             self.handle(claim, from, step);
         } else if (subject.id().equals(self.origin.id())) {
             self.handleOtherEpoch(claim, from, step);
@@ -72,6 +76,7 @@ final class RumorHandler {
         } else if (claim instanceof MemberRumor.Suspect suspect) {
             suspect(suspect, from, step);
         } else if (claim instanceof MemberRumor.Dead dead) {
+            reportIfOutlived(subject, step);
             dead(dead, from, step);
         } else if (claim instanceof MemberRumor.Left left) {
             left(left, from, step);
@@ -127,9 +132,9 @@ final class RumorHandler {
         }
         peer.absentSince = MemberRecord.NOT_ABSENT;
         long cutOffAt = since - UNNOTICED_NANOS;
-        // By the epochs alone, a peer with a slow clock would report members that ended before it started.
+        // Epochs come from different clocks, so they decide only if the peer's start is unknown.
         long from = peer.startedAt != null && peer.startedAt - cutOffAt > 0 ? peer.startedAt : cutOffAt;
-        sendTombstones(peer.origin, from, peer.origin.epoch(), step);
+        sendTombstones(peer.origin, from, peer.startedAt == null ? peer.origin.epoch() : Long.MIN_VALUE, step);
     }
 
     void recordStart(Origin peer, long startedAt) {
@@ -230,23 +235,42 @@ final class RumorHandler {
 
     /**
      * Records that an unknown origin has ended, which affects no other epoch of its id. If it started after this member,
-     * or ran on a side that this one has just met, it may have published for it and for others that were cut off.
+     * or ran on a side that this one has just met or returned to, it may have published for it and for others that were cut off.
      */
     private void addTombstone(MemberRumor claim, Origin from, Step step) {
         Origin subject = claim.subject();
         MemberRecord present = table.presentOf(subject);
         boolean isDisproved =
                 present != null && present.origin.epoch() < subject.epoch() && suspicions.isDirectlyReachable(present);
-        boolean isMerging = metLateAt != null && step.now() - metLateAt < MERGE_NANOS;
+        boolean isMerging = isRecent(metLateAt, step) || isRecent(returnedAt, step);
         boolean mayBeMissedMember = (isMerging || subject.epoch() > self.origin.epoch()) && !isDisproved;
         if (mayBeMissedMember) {
             if (view.addTombstone(claim, from, step)) {
-                step.emit(new Effect.MemberMissed(subject));
+                reportMissed(subject, step);
                 sender.spread(claim);
             }
         } else if (view.supersederOf(subject, null) == null && present == null) {
             view.addTombstone(claim, from, step);
         }
+    }
+
+    /** A member that this side had declared dead before this one started may have run on beyond the partition. */
+    private void reportIfOutlived(Origin subject, Step step) {
+        if (isRecent(metLateAt, step)) {
+            reportMissed(subject, step);
+        }
+    }
+
+    private void reportMissed(Origin subject, Step step) {
+        MemberRecord tomb = table.peek(subject);
+        if (tomb != null && tomb.member == null && !tomb.wasMissed) {
+            tomb.wasMissed = true;
+            step.emit(new Effect.MemberMissed(subject));
+        }
+    }
+
+    private static boolean isRecent(@Nullable Long time, Step step) {
+        return time != null && step.now() - time < MERGE_NANOS;
     }
 
     private void left(MemberRumor.Left claim, Origin from, Step step) {

@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.membership;
 
 import static dev.grapevine.protocol.membership.SwimScript.alive;
+import static dev.grapevine.protocol.membership.SwimScript.dead;
 import static dev.grapevine.protocol.membership.SwimScript.left;
 import static dev.grapevine.protocol.membership.SwimScript.linkedTo;
 import static dev.grapevine.protocol.membership.SwimScript.member;
@@ -64,7 +65,8 @@ class MissedMemberTest {
         endMembersDuringASuspicion();
         script.core.recordStart(absent.origin(), script.now().nanos() + 1);
 
-        assertThat(script.gossip(absent, alive(absent, 1))).doesNotContain(notice);
+        assertThat(script.gossip(absent, alive(absent, 1)))
+                .noneMatch(effect -> effect instanceof Effect.Send send && send.frame() instanceof Sync);
     }
 
     @Test
@@ -73,7 +75,16 @@ class MissedMemberTest {
         endMembersDuringASuspicion();
         script.core.recordStart(absent.origin(), script.now().nanos() + 1);
 
-        assertThat(script.gossip(absent, alive(absent, 1))).contains(notice);
+        assertThat(script.gossip(absent, alive(absent, 1)))
+                .contains(send(absent, new Sync(List.of(left(younger, 0), left(older, 0)))));
+    }
+
+    @Test
+    void aMemberThatWasDeclaredDeadReportsAMissedMemberWhateverItsEpoch() {
+        script.gossip(witness, dead(script.self, 0, witness));
+
+        assertThat(script.gossip(witness, left(older, 0), left(older, 0)))
+                .containsExactly(new Effect.MemberMissed(older.origin()));
     }
 
     private void endMembersDuringASuspicion() {
