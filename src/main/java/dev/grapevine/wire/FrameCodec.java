@@ -15,7 +15,6 @@ import dev.grapevine.protocol.frame.StoreList;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -50,25 +49,12 @@ public final class FrameCodec {
      *     field, or the wire frame is 16 MiB or longer; no buffer is allocated in that case
      */
     public ByteBuf encode(List<Frame> frames, ByteBufAllocator allocator) {
-        encode(frames, 0);
-        return writer.toBuffer(allocator);
-    }
-
-    /**
-     * Encodes frames as one wire frame, and reserves space for a header in front of it.
-     *
-     * @param frames the frames
-     * @param reserved the small number of bytes to reserve; their content is undefined
-     * @return a view of the codec's array from its start, which is valid until the next call
-     * @throws IllegalArgumentException as for {@link #encode(List, ByteBufAllocator)}, counting the reserved bytes
-     */
-    public ByteBuffer encode(List<Frame> frames, int reserved) {
-        writer.reset(reserved);
+        writer.reset();
         writer.writeByte(FORMAT_VERSION);
         for (int i = 0; i < frames.size(); i++) {
             write(frames.get(i));
         }
-        return writer.written();
+        return writer.toBuffer(allocator);
     }
 
     private void write(Frame frame) {

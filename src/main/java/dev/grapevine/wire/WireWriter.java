@@ -30,13 +30,9 @@ final class WireWriter {
     private byte[] scratch = new byte[8 << 10];
     private int position;
 
-    /**
-     * Discards the written bytes.
-     *
-     * @param reserved the number of bytes to reserve at the start
-     */
-    void reset(int reserved) {
-        position = reserved;
+    /** Discards the written bytes. */
+    void reset() {
+        position = 0;
         if (scratch.length > MAX_REUSED_BYTES) {
             scratch = new byte[MAX_REUSED_BYTES];
         }

@@ -1,11 +1,11 @@
 package dev.grapevine.transport.rsocket;
 
-import static dev.grapevine.transport.rsocket.RSocketFrame.HEADER_BYTES;
-import static dev.grapevine.transport.rsocket.RSocketFrame.LENGTH_BYTES;
-import static dev.grapevine.transport.rsocket.RSocketFrame.PREFIX_BYTES;
-
 import dev.grapevine.protocol.step.RejectReason;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.rsocket.frame.FrameHeaderCodec;
+import io.rsocket.frame.FrameLengthCodec;
+import io.rsocket.frame.FrameType;
 import java.util.Arrays;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -20,6 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class FrameSplitter {
 
+    private static final int LENGTH_BYTES = FrameLengthCodec.FRAME_LENGTH_SIZE;
+    private static final int HEADER_BYTES = FrameHeaderCodec.size();
+    private static final int PREFIX_BYTES = LENGTH_BYTES + HEADER_BYTES;
+
     /** The most that a length prefix alone allocates. It holds a full batch. */
     private static final int MAX_INITIAL_BYTES = 80 << 10;
 
@@ -29,8 +33,9 @@ final class FrameSplitter {
 
     private final boolean fromAcceptor;
     private final BiConsumer<RejectReason, String> onRejected;
-    private final Consumer<RSocketFrame> onFrame;
+    private final Consumer<ByteBuf> onFrame;
     private final byte[] prefix = new byte[PREFIX_BYTES];
+    private final ByteBuf prefixView = Unpooled.wrappedBuffer(prefix);
 
     /** The incomplete frame, or null while its prefix is incomplete. */
     private byte @Nullable [] frame;
@@ -51,10 +56,7 @@ final class FrameSplitter {
      * @param onRejected called once on a malformed or oversized frame, after which no more frames are emitted
      */
     FrameSplitter(
-            boolean fromAcceptor,
-            int limit,
-            Consumer<RSocketFrame> onFrame,
-            BiConsumer<RejectReason, String> onRejected) {
+            boolean fromAcceptor, int limit, Consumer<ByteBuf> onFrame, BiConsumer<RejectReason, String> onRejected) {
         this.fromAcceptor = fromAcceptor;
         this.limit = limit;
         this.onFrame = onFrame;
@@ -87,9 +89,9 @@ final class FrameSplitter {
     }
 
     private void checkPrefix() {
-        length = RSocketFrame.get(prefix, 0, LENGTH_BYTES);
+        length = prefixView.getUnsignedMedium(0);
         if (awaitingFirstFrame && !matchesFirstHeader()) {
-            boolean isTls = RSocketFrame.get(prefix, 0, Short.BYTES) == TLS_HANDSHAKE_RECORD;
+            boolean isTls = prefixView.getShort(0) == TLS_HANDSHAKE_RECORD;
             fail(RejectReason.MALFORMED_FRAME, isTls ? TLS_HELLO : "input that is not RSocket");
         } else if (filled >= LENGTH_BYTES && length < HEADER_BYTES) {
             fail(RejectReason.MALFORMED_FRAME, "a frame of " + length + " bytes, shorter than an RSocket header");
@@ -109,7 +111,7 @@ final class FrameSplitter {
         frame = null;
         filled = 0;
         awaitingFirstFrame = false;
-        onFrame.accept(new RSocketFrame(full));
+        onFrame.accept(Unpooled.wrappedBuffer(full));
     }
 
     /** Returns whether the available bytes of the first header match a SETUP frame or a response to one. */
@@ -120,7 +122,10 @@ final class FrameSplitter {
                     switch (i) {
                         case 0, 1, 2 -> octet == 0;
                         case 3 -> octet == StreamIds.CONNECTION || (fromAcceptor && octet == StreamIds.WELCOME);
-                        case 4 -> fromAcceptor || octet == RSocketFrame.SETUP << 2 || octet == RSocketFrame.ERROR << 2;
+                        case 4 ->
+                            fromAcceptor
+                                    || octet == FrameType.SETUP.getEncodedType() << 2
+                                    || octet == FrameType.ERROR.getEncodedType() << 2;
                         default -> true;
                     };
             if (!fits) {

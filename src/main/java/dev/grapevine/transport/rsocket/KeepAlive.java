@@ -11,7 +11,8 @@ import org.slf4j.LoggerFactory;
  * Probes an idle connection, and closes it if the peer stays silent. {@link KeepAliveTimer} supplies the ticks.
  *
  * <p>A probe and its answer are traffic in both directions, so one side is enough to send them. The dialler does, at
- * every second tick; the acceptor probes only if the dialler has not done so a tick later.
+ * every second tick; the acceptor probes only if the dialler has not done so a tick later. On a busy link, the dialler
+ * probes twice per silence timeout, because a stock RSocket server takes only KEEPALIVE frames as a sign of life.
  *
  * <p>Silence is counted in timer ticks of the local event loop rather than in elapsed time. No ticks occur while this
  * process is paused, so a local pause is not blamed on the peer.
@@ -24,12 +25,15 @@ final class KeepAlive {
 
     private final int maxSilentTicks;
     private final int ticksBeforeProbe;
+    private final int maxTicksBetweenProbes;
     private final Channel channel;
     private final Runnable sendProbe;
     private final Consumer<LinkLoss> close;
 
     /** The number of whole intervals without inbound traffic, as of the latest tick. */
     private int silentTicks = -1;
+
+    private long ticksSinceProbe;
 
     /**
      * Creates a keep-alive.
@@ -44,6 +48,7 @@ final class KeepAlive {
         this.maxSilentTicks =
                 (int) Math.min(Integer.MAX_VALUE, (limits.silenceTimeout().toNanos() + interval - 1) / interval);
         this.ticksBeforeProbe = dialled ? 1 : Math.min(2, maxSilentTicks - 1);
+        this.maxTicksBetweenProbes = dialled ? maxSilentTicks / 2 : Integer.MAX_VALUE;
         this.channel = channel;
         this.sendProbe = sendProbe;
         this.close = close;
@@ -56,9 +61,11 @@ final class KeepAlive {
 
     void tick() {
         silentTicks++;
+        ticksSinceProbe++;
         if (silentTicks >= maxSilentTicks) {
             close.accept(LinkLoss.SILENT);
-        } else if (silentTicks >= ticksBeforeProbe) {
+        } else if (silentTicks >= ticksBeforeProbe || ticksSinceProbe >= maxTicksBetweenProbes) {
+            ticksSinceProbe = 0;
             sendProbe();
         }
     }

@@ -5,10 +5,8 @@ import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.transport.LaneScheduler;
 import dev.grapevine.wire.Decoded;
-import dev.grapevine.wire.MalformedFrameException;
 import io.netty.buffer.ByteBuf;
 import io.rsocket.Payload;
-import java.util.ArrayDeque;
 import java.util.List;
 import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
@@ -22,49 +20,52 @@ import reactor.core.CoreSubscriber;
  */
 final class LaneReceiver implements CoreSubscriber<Payload> {
 
+    /** A decoded wire frame whose credit has not been returned yet. */
+    record Batch(LaneReceiver receiver, List<Frame> frames, int bytes) {
+
+        /** Returns the credit first, so that it leaves in one socket write with a reply. */
+        List<Frame> consume() {
+            receiver.consumed(bytes);
+            return frames;
+        }
+    }
+
     private final RSocketLink link;
     private final Lane lane;
     private final int threshold;
+    private boolean isOpening;
     private int credit;
     private int consumed;
     private int consumedBytes;
-    private final ArrayDeque<Integer> lengths = new ArrayDeque<>();
 
     LaneReceiver(RSocketLink link, Lane lane, int framesInFlight) {
         this.link = link;
         this.lane = lane;
+        this.isOpening = !link.dialled();
         this.credit = framesInFlight;
         this.threshold = Math.max(1, framesInFlight * 3 / 4);
     }
 
     @Override
     public void onSubscribe(Subscription subscription) {
-        // This demand is not sent to the peer: see PeerConnection.
+        // This demand is not sent to the peer: see the package comment.
         subscription.request(Long.MAX_VALUE);
     }
 
-    /** Receives the payload of the request that opens the lane. */
     @Override
     public void onNext(Payload payload) {
         try {
-            open(payload.data());
-        } finally {
-            payload.release();
-        }
-    }
-
-    /** Receives a PAYLOAD frame of the open lane. */
-    void receive(RSocketFrame frame) {
-        try {
-            if (credit == 0) {
+            if (isOpening) {
+                isOpening = false;
+                open(payload.data());
+            } else if (credit == 0) {
                 link.broken(RejectReason.MALFORMED_FRAME, "more frames on lane " + lane + " than were granted");
             } else {
                 credit--;
-                lengths.add(frame.bytes.length - RSocketFrame.HEADER_BYTES);
-                decode(frame);
+                receive(payload.data());
             }
-        } catch (MalformedFrameException e) {
-            link.broken(RejectReason.MALFORMED_FRAME, "lane " + lane + ": " + e.getMessage());
+        } finally {
+            payload.release();
         }
     }
 
@@ -74,23 +75,29 @@ final class LaneReceiver implements CoreSubscriber<Payload> {
         }
     }
 
-    private void decode(RSocketFrame frame) {
-        Decoded decoded = link.codec().decode(frame);
+    private void receive(ByteBuf data) {
+        Decoded decoded;
+        try {
+            decoded = link.codec().decode(data);
+        } catch (RuntimeException e) { // RSocket-Java would log it with a stack trace, and not count it
+            link.broken(RejectReason.MALFORMED_FRAME, "lane " + lane + ": " + e.getMessage());
+            return;
+        }
         if (decoded.skipped() > 0) {
             link.skipped(RejectReason.UNKNOWN_FRAME, decoded.skipped() + " frames or rumors of unknown type");
         }
-        List<Frame> frames = decoded.frames();
-        if (frames.isEmpty()) {
-            consumed();
+        int bytes = data.readableBytes();
+        if (decoded.frames().isEmpty()) {
+            consumed(bytes);
         } else {
-            link.arrived(lane, frames);
+            link.arrived(new Batch(this, decoded.frames(), bytes));
         }
     }
 
     /** Records that one wire frame was consumed. */
-    void consumed() {
+    private void consumed(int bytes) {
         consumed++;
-        consumedBytes += lengths.remove();
+        consumedBytes += bytes;
         grant();
     }
 
@@ -104,17 +111,11 @@ final class LaneReceiver implements CoreSubscriber<Payload> {
         }
     }
 
-    /**
-     * Treats an error as the end of the lane. It means that the connection has closed, which {@link RSocketLink}
-     * observes itself.
-     */
     @Override
     public void onError(Throwable error) {
-        onComplete();
+        link.laneFailed(lane, error);
     }
 
     @Override
-    public void onComplete() {
-        link.laneEnded(lane);
-    }
+    public void onComplete() {}
 }

@@ -2,14 +2,16 @@ package dev.grapevine.transport.rsocket;
 
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.rsocket.Payload;
 import io.rsocket.util.ByteBufPayload;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
-import reactor.core.Exceptions;
 import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -21,9 +23,6 @@ import reactor.core.publisher.SignalType;
  *
  * <p>It requests one batch at a time, when the link's scheduler selects the lane. Batches are therefore encoded as late
  * as possible, and a source that accumulates frames until they are requested produces larger batches for a slower peer.
- *
- * <p>Batches bypass RSocket-Java, which would frame the same bytes again for each peer. Its stream and credit state is
- * unaffected.
  *
  * <p>Confined to the event loop; a batch emitted on another thread is handed over to it.
  */
@@ -74,16 +73,9 @@ final class LaneSender extends Flux<Payload> implements Subscription {
         subscriber.onSubscribe(this);
     }
 
-    /** Receives credit from the peer. */
+    /** Receives credit from the peer, which {@link ProtocolGuard} has checked to be positive. */
     @Override
     public void request(long n) {
-        if (n <= 0) {
-            end();
-            if (rsocket != null) {
-                rsocket.onError(Exceptions.nullOrNegativeRequestException(n));
-            }
-            return;
-        }
         long granted = n;
         if (opening && rsocket != null) {
             opening = false;
@@ -95,10 +87,11 @@ final class LaneSender extends Flux<Payload> implements Subscription {
         }
     }
 
-    /** Called by RSocket when it terminates the lane. */
+    /** Called by RSocket-Java when it terminates the lane. */
     @Override
     public void cancel() {
         end();
+        link.laneFailed(lane, new CancellationException("RSocket-Java could not send a payload"));
     }
 
     /** Stops sending, because the lane or link has closed. */
@@ -117,8 +110,13 @@ final class LaneSender extends Flux<Payload> implements Subscription {
     }
 
     private void emit(List<Frame> batch) {
-        if (!ended) {
-            link.send(lane, batch);
+        try {
+            ByteBuf encoded = ended ? null : link.encode(lane, batch);
+            if (encoded != null) {
+                Objects.requireNonNull(rsocket).onNext(ByteBufPayload.create(encoded));
+            }
+        } catch (OutOfMemoryError e) {
+            link.laneFailed(lane, e);
         }
     }
 
@@ -151,7 +149,7 @@ final class LaneSender extends Flux<Payload> implements Subscription {
 
         @Override
         protected void hookOnError(Throwable error) {
-            link.publisherFailed(lane, error);
+            link.laneFailed(lane, error);
         }
 
         @Override

@@ -108,7 +108,8 @@ final class LinkAcceptor {
             }
             connection.admit();
             handshake.admitted(received.extension());
-            link = new RSocketLink(connection, remote, transport.limits(), transport.codec(), transport::nanos);
+            link = new RSocketLink(
+                    connection, remote, transport.limits(), transport.codec(), transport.scheduler(), transport::nanos);
             return this;
         }
 

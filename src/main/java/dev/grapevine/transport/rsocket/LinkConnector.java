@@ -257,7 +257,8 @@ final class LinkConnector {
         }
         connection.admit();
         handshake.admitted(received.extension());
-        RSocketLink link = new RSocketLink(connection, remote, limits, transport.codec(), transport::nanos);
+        RSocketLink link =
+                new RSocketLink(connection, remote, limits, transport.codec(), transport.scheduler(), transport::nanos);
         connection.lanesOpened();
         for (Lane lane : Lane.values()) {
             rsocket.requestChannel(link.sender(lane)).subscribe(link.receiver(lane));

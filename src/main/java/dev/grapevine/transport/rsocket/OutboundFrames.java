@@ -1,10 +1,15 @@
 package dev.grapevine.transport.rsocket;
 
+import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.transport.LinkLimits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.DuplexChannel;
+import io.rsocket.frame.FrameHeaderCodec;
+import io.rsocket.frame.FrameLengthCodec;
+import io.rsocket.frame.FrameType;
+import io.rsocket.frame.RequestNFrameCodec;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 
@@ -12,9 +17,12 @@ import java.util.concurrent.RejectedExecutionException;
  * Writes length-prefixed frames to a connection. Confined to the event loop.
  *
  * <p>It replaces RSocket-Java's unbounded demand and disabled keep-alive with the real values. Writes are flushed once
- * per event loop iteration, except that the first message of an iteration is flushed immediately.
+ * per event loop iteration.
  */
 final class OutboundFrames {
+
+    /** Up to this size, a copy is cheaper than a gathering write, and pins less memory in the socket's queue. */
+    private static final int MAX_COPIED_BYTES = 2 << 10;
 
     private final Channel channel;
     private final LinkLimits limits;
@@ -27,27 +35,35 @@ final class OutboundFrames {
         this.limits = limits;
     }
 
-    /** Writes length and frame as one buffer: if one of two separate writes failed, the peer would lose the framing. */
-    void write(RSocketFrame frame) {
-        adapt(frame);
-        ByteBuf whole = channel.alloc().buffer(RSocketFrame.LENGTH_BYTES + frame.bytes.length);
-        payload(whole.writeMedium(frame.bytes.length).writeBytes(frame.bytes), false);
-    }
-
     /**
-     * Writes a frame that already has its length prefix, and takes ownership of its buffer.
-     *
-     * @param urgent whether the frame is latency-sensitive. The first such frame of an event loop iteration is
-     *     flushed immediately, so that the peer can process it while this side continues; later ones are a burst and
-     *     are flushed together
+     * Writes a frame, and takes ownership of its buffer. The first message of an event loop iteration is flushed
+     * immediately, so that the peer can process it while this side continues. Later ones are a burst.
      */
-    void payload(ByteBuf frame, boolean urgent) {
-        var unused = channel.write(frame, channel.voidPromise());
+    void write(ByteBuf frame) {
+        FrameType type = FrameHeaderCodec.nativeFrameType(frame);
+        int stream = FrameHeaderCodec.streamId(frame);
+        try {
+            adapt(type, frame);
+            var unused = channel.write(withLength(frame), channel.voidPromise());
+        } finally {
+            frame.release();
+        }
         flushSoon();
-        if (urgent && !flushedEarly && flushing) {
+        boolean isMessage = type == FrameType.PAYLOAD
+                && (stream == StreamIds.of(Lane.DATA) || stream == StreamIds.of(Lane.CRITICAL));
+        if (isMessage && !flushedEarly && flushing) {
             flushedEarly = true;
             flush();
         }
+    }
+
+    /** Returns length and frame as one buffer: if one of two separate writes failed, the peer would lose the framing. */
+    private ByteBuf withLength(ByteBuf frame) {
+        int length = frame.readableBytes();
+        int copied = length <= MAX_COPIED_BYTES ? length : 0;
+        ByteBuf prefix = channel.alloc().buffer(FrameLengthCodec.FRAME_LENGTH_SIZE + copied);
+        prefix.writeMedium(length);
+        return copied > 0 ? prefix.writeBytes(frame) : Unpooled.wrappedBuffer(prefix, frame.retain());
     }
 
     private void flush() {
@@ -57,18 +73,19 @@ final class OutboundFrames {
         }
     }
 
-    private void adapt(RSocketFrame frame) {
-        switch (frame.type) {
-            case RSocketFrame.REQUEST_CHANNEL -> frame.setFirstField(limits.framesInFlight());
-            case RSocketFrame.REQUEST_N -> {
-                if (frame.firstField() == Integer.MAX_VALUE) {
-                    frame.setFirstField(limits.framesInFlight());
-                }
-            }
-            case RSocketFrame.SETUP ->
-                frame.setKeepAlive(millis(limits.keepAliveInterval()), millis(limits.silenceTimeout()));
-            default -> {}
+    private void adapt(FrameType type, ByteBuf frame) {
+        if (type == FrameType.SETUP) {
+            setKeepAlive(frame, limits.keepAliveInterval(), limits.silenceTimeout());
+        } else if (type == FrameType.REQUEST_CHANNEL
+                || (type == FrameType.REQUEST_N && RequestNFrameCodec.requestN(frame) == Long.MAX_VALUE)) {
+            frame.setInt(frame.readerIndex() + FrameHeaderCodec.size(), limits.framesInFlight());
         }
+    }
+
+    /** Overwrites the two fields of a SETUP frame that follow its version. */
+    static void setKeepAlive(ByteBuf setup, Duration interval, Duration lifetime) {
+        int at = setup.readerIndex() + FrameHeaderCodec.size() + Integer.BYTES;
+        setup.setInt(at, millis(interval)).setInt(at + Integer.BYTES, millis(lifetime));
     }
 
     private static int millis(Duration duration) {

@@ -10,7 +10,6 @@ import dev.grapevine.wire.HelloCodec;
 import dev.grapevine.wire.Refusal;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -19,9 +18,12 @@ import io.rsocket.DuplexConnection;
 import io.rsocket.RSocketErrorException;
 import io.rsocket.exceptions.RejectedSetupException;
 import io.rsocket.frame.ErrorFrameCodec;
+import io.rsocket.frame.FrameHeaderCodec;
+import io.rsocket.frame.FrameType;
+import io.rsocket.frame.KeepAliveFrameCodec;
 import java.io.IOException;
 import java.net.SocketAddress;
-import java.util.List;
+import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -31,23 +33,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 import reactor.netty.NettyPipeline;
 
 /**
  * The adapter between Netty and RSocket-Java for one TCP connection. It replaces RSocket-Java's
- * {@code TcpDuplexConnection} in order to:
- *
- * <ul>
- *   <li>admit only the frames that the protocol uses, see {@link ProtocolGuard};
- *   <li>expose the socket's writability for backpressure, whereas RSocket-Java's connection queues without bound;
- *   <li>flush the first message of an event loop iteration immediately, and all other writes of that iteration
- *       together;
- *   <li>run the keep-alive on the event loop, whereas RSocket-Java runs a timer per connection on a shared thread and
- *       terminates streams from there;
- *   <li>manage credit itself. RSocket-Java sums the demand of a stream over its whole lifetime and stalls after
- *       2<sup>31</sup>−1 frames (rsocket-java issue 1110). It is therefore given unbounded demand, and the credit on
- *       the wire comes from {@link LaneReceiver}.
- * </ul>
+ * {@code TcpDuplexConnection}, for the reasons in the {@linkplain dev.grapevine.transport.rsocket package comment}.
  *
  * <p>Confined to the event loop, unless a method states otherwise.
  */
@@ -58,10 +49,8 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     /** The maximum frame size during the handshake: a hello plus RSocket's framing. */
     private static final int HANDSHAKE_LIMIT = HelloCodec.MAX_HELLO_BYTES + 1024;
 
-    private static final RSocketFrame PROBE = RSocketFrame.keepAlive(RSocketFrame.RESPOND);
-
-    /** Acknowledges part of a frame, without the need for credit. Probes and their answers have no data. */
-    private static final RSocketFrame PROGRESS = RSocketFrame.keepAlive(0, (byte) 1);
+    /** KEEPALIVE data that acknowledges part of a frame, without the need for credit. Probes have no data. */
+    private static final byte[] PROGRESS = {1};
 
     private final Channel channel;
     private final LinkLimits limits;
@@ -70,13 +59,15 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     private final Consumer<PeerConnection> opened;
     private final FrameSplitter splitter;
     private final ProtocolGuard guard;
-    private final InboundFrames frames = new InboundFrames();
+
+    /** Needs no buffer: RSocket-Java subscribes with unbounded demand before the first frame. */
+    private final Sinks.Many<ByteBuf> frames = Sinks.unsafe().many().multicast().directBestEffort();
+
     private final OutboundFrames output;
     private final CloseNotifier end;
     private final KeepAlive keepAlive;
     private final TlsSession tls;
     private String peer = "an unconnected peer";
-    private List<LaneReceiver> lanes = List.of();
     private Runnable begin = () -> {};
     private Runnable writable = () -> {};
     private Runnable progress = () -> {};
@@ -101,11 +92,12 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         this.rejected = rejected;
         this.opened = opened;
         this.end = new CloseNotifier(channel);
-        end.then(frames::complete);
+        end.then(frames::tryEmitComplete);
         this.output = new OutboundFrames(channel, limits);
         this.splitter = new FrameSplitter(dialled, HANDSHAKE_LIMIT, this::frameRead, this::abort);
         this.guard = new ProtocolGuard(dialled);
-        this.keepAlive = new KeepAlive(limits, dialled, channel, () -> write(PROBE), this::close);
+        this.keepAlive =
+                new KeepAlive(limits, dialled, channel, () -> sendKeepAlive(true, Unpooled.EMPTY_BUFFER), this::close);
         this.tls = new TlsSession(channel, this);
     }
 
@@ -170,7 +162,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         reporter = new ProgressReporter(nanos, () -> {
             keepAlive.heard();
             if (isWritable()) {
-                write(PROGRESS);
+                sendKeepAlive(false, Unpooled.wrappedBuffer(PROGRESS));
             }
             action.run();
         });
@@ -179,11 +171,6 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     /** Raises the frame size limit to its full value, once the peer's hello is accepted. */
     void admit() {
         splitter.limit(limits.maxFrameBytes() + RSocketLink.HEADER_ALLOWANCE);
-    }
-
-    /** Sets the receivers of the lanes' batches, which bypass RSocket-Java as they do when they are sent. */
-    void onBatches(List<LaneReceiver> receivers) {
-        lanes = receivers;
     }
 
     void lanesOpened() {
@@ -251,7 +238,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         }
     }
 
-    private void frameRead(RSocketFrame frame) {
+    private void frameRead(ByteBuf frame) {
         try {
             keepAlive.heard();
             if (reporter != null) {
@@ -272,43 +259,47 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         }
     }
 
-    private void receive(RSocketFrame frame) {
+    private void receive(ByteBuf frame) {
         String violation = tls.isSecured() && ProtocolGuard.isConnectionError(frame) ? null : guard.check(frame);
         if (violation != null) {
             abort(RejectReason.MALFORMED_FRAME, violation);
             return;
         }
-        int type = frame.type;
-        int lane = type == RSocketFrame.PAYLOAD ? StreamIds.laneOf(frame.stream) : -1;
-        if (lane >= 0) { // the guard has checked that it is open
-            lanes.get(lane).receive(frame);
-            return;
-        }
-        if (type == RSocketFrame.KEEPALIVE) {
-            // Do not answer a peer that is not reading, so that the write queue stays bounded.
-            if (frame.flags == RSocketFrame.RESPOND && channel.isWritable()) {
-                write(RSocketFrame.keepAlive(0, frame.keepAliveData()));
-            } else if (frame.keepAliveData().length > 0) {
-                progress.run();
-            }
-            return;
-        }
-        if (type == RSocketFrame.ERROR && frame.stream == StreamIds.CONNECTION) {
-            Refusal received = HelloCodec.decodeRefusal(ErrorFrameCodec.dataUtf8(Unpooled.wrappedBuffer(frame.bytes)));
-            if (received.failure() == DialFailure.NOT_TRUSTED) {
-                tls.report(
-                        new TlsFailure(Distrust.OTHER, "the peer rejected this member: \"" + received.detail() + "\""));
-            } else {
-                end.refused(received);
-            }
-            close(LinkLoss.LOST);
-            return;
-        }
-        if (type == RSocketFrame.SETUP) {
-            frame.setKeepAlive(0, 0);
+        FrameType type = FrameHeaderCodec.nativeFrameType(frame);
+        if (FrameHeaderCodec.streamId(frame) != StreamIds.CONNECTION) {
+            frames.tryEmitNext(frame);
+        } else if (type == FrameType.KEEPALIVE) {
+            onKeepAlive(frame);
+        } else if (type == FrameType.ERROR) {
+            onRefusal(HelloCodec.decodeRefusal(ErrorFrameCodec.dataUtf8(frame)));
+        } else {
+            OutboundFrames.setKeepAlive(frame, Duration.ZERO, Duration.ZERO); // disables RSocket-Java's timer
             begin.run();
+            frames.tryEmitNext(frame);
         }
-        frames.emit(Unpooled.wrappedBuffer(frame.bytes));
+    }
+
+    private void onKeepAlive(ByteBuf frame) {
+        ByteBuf data = KeepAliveFrameCodec.data(frame);
+        // Do not answer a peer that is not reading, so that the write queue stays bounded.
+        if (KeepAliveFrameCodec.respondFlag(frame) && channel.isWritable()) {
+            sendKeepAlive(false, data.retain());
+        } else if (data.isReadable()) {
+            progress.run();
+        }
+    }
+
+    private void sendKeepAlive(boolean respond, ByteBuf data) {
+        sendFrame(StreamIds.CONNECTION, KeepAliveFrameCodec.encode(alloc(), respond, 0, data));
+    }
+
+    private void onRefusal(Refusal received) {
+        if (received.failure() == DialFailure.NOT_TRUSTED) {
+            tls.report(new TlsFailure(Distrust.OTHER, "the peer rejected this member: \"" + received.detail() + "\""));
+        } else {
+            end.refused(received);
+        }
+        close(LinkLoss.LOST);
     }
 
     @Override
@@ -340,23 +331,16 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
 
     /** Safe to call from any thread. */
     @Override
-    public void sendFrame(int streamId, ByteBuf buffer) {
-        RSocketFrame frame = new RSocketFrame(ByteBufUtil.getBytes(buffer));
-        buffer.release();
-        onLoop(() -> write(frame));
-    }
-
-    /** Writes a payload frame, see {@link OutboundFrames#payload}. Must be called on the event loop. */
-    void sendPayload(ByteBuf frame, boolean urgent) {
-        if (end.isDone()) {
+    public void sendFrame(int streamId, ByteBuf frame) {
+        if (!onLoop(() -> write(frame))) {
             frame.release();
-        } else {
-            output.payload(frame, urgent);
         }
     }
 
-    void write(RSocketFrame frame) {
-        if (!end.isDone()) {
+    private void write(ByteBuf frame) {
+        if (end.isDone()) {
+            frame.release();
+        } else {
             output.write(frame);
         }
     }
@@ -404,7 +388,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
 
     @Override
     public Flux<ByteBuf> receive() {
-        return frames;
+        return frames.asFlux();
     }
 
     @Override

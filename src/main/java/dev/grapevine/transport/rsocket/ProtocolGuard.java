@@ -1,18 +1,16 @@
 package dev.grapevine.transport.rsocket;
 
-import static dev.grapevine.transport.rsocket.RSocketFrame.COMPLETE;
-import static dev.grapevine.transport.rsocket.RSocketFrame.ERROR;
-import static dev.grapevine.transport.rsocket.RSocketFrame.KEEPALIVE;
-import static dev.grapevine.transport.rsocket.RSocketFrame.KEEPALIVE_BYTES;
-import static dev.grapevine.transport.rsocket.RSocketFrame.NEXT;
-import static dev.grapevine.transport.rsocket.RSocketFrame.PAYLOAD;
-import static dev.grapevine.transport.rsocket.RSocketFrame.REQUEST_CHANNEL;
-import static dev.grapevine.transport.rsocket.RSocketFrame.REQUEST_N;
-import static dev.grapevine.transport.rsocket.RSocketFrame.REQUEST_RESPONSE;
-import static dev.grapevine.transport.rsocket.RSocketFrame.RESPOND;
-import static dev.grapevine.transport.rsocket.RSocketFrame.SETUP;
+import static io.rsocket.frame.FrameHeaderCodec.FLAGS_C;
+import static io.rsocket.frame.FrameHeaderCodec.FLAGS_N;
+import static io.rsocket.frame.KeepAliveFrameCodec.FLAGS_KEEPALIVE_R;
 
 import dev.grapevine.protocol.frame.Lane;
+import io.netty.buffer.ByteBuf;
+import io.rsocket.frame.FrameHeaderCodec;
+import io.rsocket.frame.FrameType;
+import io.rsocket.frame.RequestChannelFrameCodec;
+import io.rsocket.frame.RequestNFrameCodec;
+import io.rsocket.frame.SetupFrameCodec;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 final class ProtocolGuard {
 
     private static final int MAX_KEEPALIVE_DATA = 64;
-    private static final int SETUP_BYTES = RSocketFrame.FIRST_FIELD + 3 * Integer.BYTES + 2;
-    private static final int REQUEST_BYTES = RSocketFrame.FIRST_FIELD + Integer.BYTES;
+    private static final int KEEPALIVE_BYTES = FrameHeaderCodec.size() + Long.BYTES;
+    private static final int SETUP_BYTES = FrameHeaderCodec.size() + 3 * Integer.BYTES + 2;
+    private static final int REQUEST_BYTES = FrameHeaderCodec.size() + Integer.BYTES;
 
     private final boolean dialled;
     private boolean setUp;
@@ -46,12 +45,13 @@ final class ProtocolGuard {
      * Validates a frame.
      *
      * @return null if the frame is allowed, or a description of the violation
+     * @throws IllegalArgumentException if RSocket has no such frame type
      */
-    @Nullable String check(RSocketFrame frame) {
-        int stream = frame.stream;
-        int type = frame.type;
-        int flags = frame.flags;
-        int length = frame.bytes.length;
+    @Nullable String check(ByteBuf frame) {
+        int stream = FrameHeaderCodec.streamId(frame);
+        FrameType type = FrameHeaderCodec.nativeFrameType(frame);
+        int flags = FrameHeaderCodec.flags(frame);
+        int length = frame.readableBytes();
         boolean fits;
         if (!setUp) {
             fits = stream == StreamIds.CONNECTION && fitsSetup(frame, type, flags, length);
@@ -72,55 +72,60 @@ final class ProtocolGuard {
      * Returns whether a frame is a connection error, which a dialler sends instead of SETUP if it rejects the
      * acceptor's certificate.
      */
-    static boolean isConnectionError(RSocketFrame frame) {
-        return frame.stream == StreamIds.CONNECTION
-                && frame.type == ERROR
-                && fitsConnection(ERROR, frame.flags, frame.bytes.length);
+    static boolean isConnectionError(ByteBuf frame) {
+        return FrameHeaderCodec.streamId(frame) == StreamIds.CONNECTION
+                && FrameHeaderCodec.nativeFrameType(frame) == FrameType.ERROR
+                && fitsConnection(FrameType.ERROR, FrameHeaderCodec.flags(frame), frame.readableBytes());
     }
 
-    private boolean fitsSetup(RSocketFrame frame, int type, int flags, int length) {
-        setUp = type == SETUP && flags == 0 && length >= SETUP_BYTES && frame.firstField() == RSocketFrame.VERSION;
+    private boolean fitsSetup(ByteBuf frame, FrameType type, int flags, int length) {
+        setUp = type == FrameType.SETUP
+                && flags == 0
+                && length >= SETUP_BYTES
+                && SetupFrameCodec.isSupportedVersion(frame);
         return setUp;
     }
 
-    private static boolean fitsConnection(int type, int flags, int length) {
+    private static boolean fitsConnection(FrameType type, int flags, int length) {
         return switch (type) {
             case KEEPALIVE ->
-                (flags & ~RESPOND) == 0 && length >= KEEPALIVE_BYTES && length <= KEEPALIVE_BYTES + MAX_KEEPALIVE_DATA;
+                (flags & ~FLAGS_KEEPALIVE_R) == 0
+                        && length >= KEEPALIVE_BYTES
+                        && length <= KEEPALIVE_BYTES + MAX_KEEPALIVE_DATA;
             case ERROR -> flags == 0 && length >= REQUEST_BYTES;
             default -> false;
         };
     }
 
     /** The welcome stream carries exactly one request from the dialler and one response. */
-    private boolean fitsWelcome(int type, int flags, int length) {
-        boolean answer = (type == PAYLOAD && flags == (NEXT | COMPLETE))
-                || (type == ERROR && flags == 0 && length >= REQUEST_BYTES);
-        boolean question = type == REQUEST_RESPONSE && flags == 0;
+    private boolean fitsWelcome(FrameType type, int flags, int length) {
+        boolean answer = (type == FrameType.PAYLOAD && flags == (FLAGS_N | FLAGS_C))
+                || (type == FrameType.ERROR && flags == 0 && length >= REQUEST_BYTES);
+        boolean question = type == FrameType.REQUEST_RESPONSE && flags == 0;
         boolean fits = !welcomed && (dialled ? answer : question);
         welcomed |= fits;
         return fits;
     }
 
-    private boolean fitsLane(int lane, RSocketFrame frame, int type, int flags, int length) {
+    private boolean fitsLane(int lane, ByteBuf frame, FrameType type, int flags, int length) {
         if (lane < 0) {
             return false;
         }
         if (lane < openLanes) {
-            return (type == PAYLOAD && flags == NEXT)
-                    || (type == REQUEST_N && flags == 0 && length == REQUEST_BYTES && fitsCount(frame, length));
+            return (type == FrameType.PAYLOAD && flags == FLAGS_N)
+                    || (type == FrameType.REQUEST_N
+                            && flags == 0
+                            && length == REQUEST_BYTES
+                            && RequestNFrameCodec.requestN(frame) > 0);
         }
         boolean opens = !dialled
                 && welcomed
                 && lane == openLanes
-                && type == REQUEST_CHANNEL
+                && type == FrameType.REQUEST_CHANNEL
                 && flags == 0
-                && fitsCount(frame, length);
+                && length >= REQUEST_BYTES
+                && RequestChannelFrameCodec.initialRequestN(frame) > 0;
         openLanes += opens ? 1 : 0;
         return opens;
-    }
-
-    private static boolean fitsCount(RSocketFrame frame, int length) {
-        return length >= REQUEST_BYTES && frame.firstField() > 0;
     }
 }

@@ -9,17 +9,22 @@ import dev.grapevine.transport.Link;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.wire.Hello;
 import io.netty.buffer.ByteBuf;
+import io.rsocket.frame.RequestNFrameCodec;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Scheduler;
 
 /** A link over one connection. Each of its four lanes is a bidirectional RSocket request-channel. */
 final class RSocketLink implements Link {
@@ -35,13 +40,17 @@ final class RSocketLink implements Link {
     private final SharedCodec codec;
     private final Map<Lane, LaneSender> senders = new EnumMap<>(Lane.class);
     private final Map<Lane, LaneReceiver> receivers = new EnumMap<>(Lane.class);
-    private final LaneMerger inbox;
+    private final Scheduler eventLoop;
     private final LaneScheduler scheduler;
     private final LongSupplier nanos;
     private final Set<Lane> open = EnumSet.noneOf(Lane.class);
 
     /** The lanes whose source has no outstanding request. */
     private final Set<Lane> ready = EnumSet.noneOf(Lane.class);
+
+    /** The batches of all lanes. Credit bounds the buffer to {@code framesInFlight} per lane. */
+    private final Sinks.Many<LaneReceiver.Batch> inbox =
+            Sinks.unsafe().many().unicast().onBackpressureBuffer();
 
     private boolean pumping;
 
@@ -50,11 +59,18 @@ final class RSocketLink implements Link {
      *
      * @param nanos a clock in nanoseconds
      */
-    RSocketLink(PeerConnection connection, Hello remote, LinkLimits limits, SharedCodec codec, LongSupplier nanos) {
+    RSocketLink(
+            PeerConnection connection,
+            Hello remote,
+            LinkLimits limits,
+            SharedCodec codec,
+            Scheduler eventLoop,
+            LongSupplier nanos) {
         this.connection = connection;
         this.remote = remote;
         this.limits = limits;
         this.codec = codec;
+        this.eventLoop = eventLoop;
         this.scheduler = new LaneScheduler(limits);
         this.nanos = nanos;
         boolean dialled = connection.dialled();
@@ -62,8 +78,6 @@ final class RSocketLink implements Link {
             senders.put(lane, new LaneSender(this, lane, dialled));
             receivers.put(lane, new LaneReceiver(this, lane, limits.framesInFlight()));
         }
-        this.inbox = new LaneMerger(this, lane -> receiver(lane).consumed());
-        connection.onBatches(List.copyOf(receivers.values()));
         connection.onWritable(this::writable);
         connection.end().then(this::ended);
     }
@@ -106,7 +120,10 @@ final class RSocketLink implements Link {
 
     @Override
     public Flux<List<Frame>> receive() {
-        return inbox;
+        return inbox.asFlux()
+                .subscribeOn(eventLoop)
+                .map(LaneReceiver.Batch::consume)
+                .onErrorComplete(RejectedExecutionException.class); // the transport is disposed
     }
 
     @Override
@@ -133,15 +150,16 @@ final class RSocketLink implements Link {
         return connection.isWritable();
     }
 
-    void arrived(Lane lane, List<Frame> frames) {
-        inbox.offer(lane, frames);
+    void arrived(LaneReceiver.Batch batch) {
+        inbox.tryEmitNext(batch);
     }
 
     void grant(Lane lane, int frames) {
+        int stream = StreamIds.of(lane);
         try {
-            connection.write(RSocketFrame.requestN(StreamIds.of(lane), frames));
+            connection.sendFrame(stream, RequestNFrameCodec.encode(connection.alloc(), stream, frames));
         } catch (OutOfMemoryError e) {
-            allocationFailed(e);
+            laneFailed(lane, e);
         }
     }
 
@@ -153,51 +171,35 @@ final class RSocketLink implements Link {
         connection.rejected(reason, detail);
     }
 
-    /** Sends a batch as one wire frame. A batch that exceeds the limits is dropped and counted. */
-    void send(Lane lane, List<Frame> batch) {
+    /** Encodes a batch, and counts it as sent. Returns null if it exceeds the limits, which counts as a rejection. */
+    @Nullable ByteBuf encode(Lane lane, List<Frame> batch) {
         ByteBuf encoded;
         try {
-            encoded = codec.encode(lane, batch, connection.alloc());
+            encoded = codec.encode(batch, connection.alloc());
         } catch (IllegalArgumentException e) {
             skipped(RejectReason.OVERSIZED_FRAME, "not sent: " + e.getMessage());
-            return;
-        } catch (OutOfMemoryError e) {
-            allocationFailed(e);
-            return;
+            return null;
         }
-        int bytes = encoded.readableBytes() - RSocketFrame.PREFIX_BYTES;
+        int bytes = encoded.readableBytes();
         if (bytes > limits.maxFrameBytes()) {
             encoded.release();
             skipped(
                     RejectReason.OVERSIZED_FRAME,
                     "not sent: a frame of " + bytes + " bytes, above the limit of " + limits.maxFrameBytes());
-            return;
+            return null;
         }
         scheduler.sent(lane, bytes, nanos.getAsLong());
-        connection.sendPayload(encoded, lane == Lane.DATA || lane == Lane.CRITICAL);
+        return encoded;
     }
 
     /**
-     * Closes the link, whose queued data may be the cause. Rethrowing would abort the current step and so stop the
-     * node.
+     * Closes the link, which is useless without one of its lanes. The peer cannot end a lane, so on an open connection
+     * the cause is local: a bug, or a lack of memory, which must not abort the current step and so stop the node.
      */
-    private void allocationFailed(OutOfMemoryError error) {
-        LOG.error("Failed to allocate an outbound buffer for {}: closing the link", remote.member(), error);
-        close();
-    }
-
-    /**
-     * Closes the link after a local batch source failed, which is a bug. A link is useless without one of its lanes.
-     */
-    void publisherFailed(Lane lane, Throwable error) {
-        LOG.error("The publisher of lane {} to {} failed: closing the link", lane, remote.member(), error);
-        close();
-    }
-
-    /** Handles the end of a lane, which is a protocol violation by the peer unless the connection has closed. */
-    void laneEnded(Lane lane) {
+    void laneFailed(Lane lane, Throwable error) {
         if (connection.isOpen()) {
-            broken(RejectReason.MALFORMED_FRAME, "the peer ended lane " + lane);
+            LOG.error("Lane {} to {} failed: closing the link", lane, remote.member(), error);
+            close();
         }
     }
 
@@ -246,7 +248,7 @@ final class RSocketLink implements Link {
     }
 
     private void ended() {
-        inbox.complete();
+        inbox.tryEmitComplete();
         senders.values().forEach(LaneSender::end);
     }
 }

@@ -19,7 +19,7 @@ class FrameSplitterTest {
     private static final String SETUP = "000000000400aabbccdd";
 
     private final List<String> broken = new ArrayList<>();
-    private final List<RSocketFrame> emitted = new ArrayList<>();
+    private final List<ByteBuf> emitted = new ArrayList<>();
     private final FrameSplitter splitter = splitter(false);
 
     private FrameSplitter splitter(boolean dialled) {
@@ -40,8 +40,7 @@ class FrameSplitterTest {
     }
 
     private List<String> frames() {
-        List<String> frames =
-                emitted.stream().map(frame -> ByteBufUtil.hexDump(frame.bytes)).toList();
+        List<String> frames = emitted.stream().map(ByteBufUtil::hexDump).toList();
         emitted.clear();
         return frames;
     }
@@ -113,8 +112,13 @@ class FrameSplitterTest {
             guard.lanesOpened();
         }
         boolean passes = broken.isEmpty();
-        for (RSocketFrame frame : emitted) {
-            passes &= ProtocolGuard.isConnectionError(frame) || guard.check(frame) == null;
+        for (ByteBuf frame : emitted) {
+            try {
+                passes &= ProtocolGuard.isConnectionError(frame) || guard.check(frame) == null;
+            } catch (IllegalArgumentException unknownType) {
+                assertThat(unknownType).hasMessageContaining("Frame type");
+                passes = false;
+            }
         }
         return passes;
     }
@@ -135,7 +139,7 @@ class FrameSplitterTest {
         assertThat(splitter.hasPartialFrame()).isTrue();
         read(splitter, Unpooled.wrappedBuffer(sent, 100_000, 200_000));
 
-        assertThat(emitted).extracting(frame -> frame.bytes).containsExactly(sent);
+        assertThat(emitted).extracting(ByteBuf::array).containsExactly(sent);
         assertThat(splitter.hasPartialFrame()).isFalse();
     }
 }

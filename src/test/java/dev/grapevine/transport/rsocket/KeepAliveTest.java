@@ -94,6 +94,21 @@ class KeepAliveTest {
                 .isEqualTo(dialler.peer.sentAt);
     }
 
+    /** A stock RSocket server closes a connection without KEEPALIVE frames, whatever else arrives. */
+    @Test
+    void onlyTheDiallerProbesABusyLinkTwicePerSilenceTimeout() {
+        End dialler = local.open(true);
+        End acceptor = local.open(false);
+        for (int second = 0; second < 30; second++) {
+            dialler.connection.keepAlive().heard();
+            acceptor.connection.keepAlive().heard();
+            pass(1_000);
+        }
+
+        assertThat(dialler.sentAt).containsExactly(8_000L, 16_000L, 24_000L);
+        assertThat(acceptor.sentAt).isEmpty();
+    }
+
     @ParameterizedTest(name = "cut after {0} ms")
     @ValueSource(ints = {4_000, 5_000, 6_100, 7_900})
     void bothEndsCloseACutLinkAfterTwelveToEighteenSeconds(int cutAt) {

@@ -10,6 +10,7 @@ import dev.grapevine.transport.LinkLimits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.rsocket.frame.ErrorFrameCodec;
+import io.rsocket.frame.FrameType;
 import io.rsocket.frame.RequestNFrameCodec;
 import java.io.IOException;
 import java.net.Socket;
@@ -50,7 +51,7 @@ class RSocketHostileTest {
             assertThat(second.remote()).isEqualTo(small.hello());
             assertThat(small.nextAccepted().remote()).isEqualTo(white.hello());
             for (RawPeer pushedOut : strangers.subList(0, STRANGERS - HANDSHAKES + 1)) {
-                assertThat(pushedOut.countUntilEnd(RSocketFrame.ERROR)).isEqualTo(1);
+                assertThat(pushedOut.countUntilEnd(FrameType.ERROR)).isEqualTo(1);
             }
             for (RawPeer stays : strangers.subList(STRANGERS - HANDSHAKES + 1, STRANGERS)) {
                 assertThat(stays.socket.getInputStream().available()).isZero();
@@ -77,7 +78,7 @@ class RSocketHostileTest {
             for (int i = 0; i < STRANGERS; i++) {
                 RawPeer peer = new RawPeer(small);
                 peer.sendSetup(foreign);
-                assertThat(peer.nextType()).isEqualTo(RSocketFrame.ERROR);
+                assertThat(peer.nextType()).isEqualTo(FrameType.ERROR);
                 refused.add(peer);
             }
             assertThat(red.dial(small).remote()).isEqualTo(small.hello());
@@ -103,7 +104,7 @@ class RSocketHostileTest {
                 } catch (IOException closed) {
                     break;
                 }
-            } while (peer.nextType() == RSocketFrame.KEEPALIVE);
+            } while (peer.nextType() == FrameType.KEEPALIVE);
 
             assertThat(answers).isGreaterThan(1);
             assertThat(hasty.rejections).containsExactly(RejectReason.HANDSHAKE_TIMEOUT);
@@ -121,9 +122,9 @@ class RSocketHostileTest {
                 peer.sendBatch(Lane.DATA, Node.batch(1 + 10L * i, 10));
             }
             peer.sendKeepAlive(new byte[] {1});
-            int type = peer.nextType();
-            while (type != RSocketFrame.KEEPALIVE) {
-                assertThat(type).isNotNegative();
+            FrameType type = peer.nextType();
+            while (type != FrameType.KEEPALIVE) {
+                assertThat(type).isNotNull();
                 type = peer.nextType();
             }
             assertThat(white.rejections).isEmpty();
@@ -155,7 +156,7 @@ class RSocketHostileTest {
 
             assertThat(other.remote()).isEqualTo(white.hello());
             peer.socket.shutdownOutput();
-            assertThat(peer.countUntilEnd(RSocketFrame.KEEPALIVE)).isLessThan(questions / 2);
+            assertThat(peer.countUntilEnd(FrameType.KEEPALIVE)).isLessThan(questions / 2);
             assertThat(white.rejections).isEmpty();
         }
     }

@@ -311,13 +311,4 @@ class RSocketLinkTest {
                 .thenCancel()
                 .verify(Node.PATIENCE);
     }
-
-    @Test
-    void aRequestOfNothingEndsWhatIsReceivedWithAnError() {
-        AtomicReference<Subscription> subscription = new AtomicReference<>();
-        StepVerifier.create(red.dial(white).receive().doOnSubscribe(subscription::set), 0)
-                .then(() -> subscription.get().request(-1))
-                .expectError(IllegalArgumentException.class)
-                .verify(Node.PATIENCE);
-    }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.transport.Link;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
+import io.rsocket.frame.FrameType;
 import io.rsocket.frame.KeepAliveFrameCodec;
 import java.io.IOException;
 import java.util.concurrent.Semaphore;
@@ -45,7 +46,7 @@ class RSocketProgressTest {
             }
             peer.socket.shutdownOutput();
 
-            assertThat(peer.countUntilEnd(RSocketFrame.KEEPALIVE)).isPositive();
+            assertThat(peer.countUntilEnd(FrameType.KEEPALIVE)).isPositive();
         }
     }
 

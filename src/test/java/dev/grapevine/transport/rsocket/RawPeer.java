@@ -8,6 +8,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.rsocket.frame.FrameHeaderCodec;
+import io.rsocket.frame.FrameType;
 import io.rsocket.frame.KeepAliveFrameCodec;
 import io.rsocket.frame.PayloadFrameCodec;
 import io.rsocket.frame.RequestChannelFrameCodec;
@@ -20,6 +22,7 @@ import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** A peer that speaks the protocol byte by byte over a plain socket, and so can break it wherever it likes. */
 final class RawPeer implements AutoCloseable {
@@ -84,23 +87,23 @@ final class RawPeer implements AutoCloseable {
         return KeepAliveFrameCodec.encode(ALLOCATOR, true, 0, Unpooled.wrappedBuffer(data));
     }
 
-    /** The type of the next frame, or -1 at the end of the connection. */
-    int nextType() {
+    /** The type of the next frame, or null at the end of the connection. */
+    @Nullable FrameType nextType() {
         try {
             int length = in.readUnsignedByte() << 16 | in.readUnsignedShort();
             byte[] frame = new byte[length];
             in.readFully(frame);
-            return new RSocketFrame(frame).type;
+            return FrameHeaderCodec.nativeFrameType(Unpooled.wrappedBuffer(frame));
         } catch (IOException endOrResetBetweenFramesOrWithin) {
-            return -1;
+            return null;
         }
     }
 
     /** Reads up to the end of the connection; how many frames of a type came. */
-    int countUntilEnd(int type) {
+    int countUntilEnd(FrameType type) {
         int count = 0;
-        int next = nextType();
-        while (next >= 0) {
+        FrameType next = nextType();
+        while (next != null) {
             count += next == type ? 1 : 0;
             next = nextType();
         }

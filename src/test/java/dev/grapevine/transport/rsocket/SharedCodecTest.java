@@ -8,16 +8,13 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.Frame;
-import dev.grapevine.protocol.frame.Lane;
-import dev.grapevine.wire.FrameCodec;
 import io.netty.buffer.AdaptiveByteBufAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.rsocket.frame.FrameLengthCodec;
-import io.rsocket.frame.PayloadFrameCodec;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -73,16 +70,14 @@ class SharedCodecTest {
     }
 
     private List<Frame> decoded(ByteBuf bytes) {
-        return codec.decode(
-                        new RSocketFrame(ByteBufUtil.getBytes(bytes.duplicate().skipBytes(RSocketFrame.LENGTH_BYTES))))
-                .frames();
+        return codec.decode(Unpooled.wrappedBuffer(ByteBufUtil.getBytes(bytes))).frames();
     }
 
     @Test
     void aBatchForSeveralLinksIsEncodedOnceAndEachReadsItForItself() {
         List<Frame> batch = List.of(run(1, 10), run(2, 10));
-        ByteBuf one = codec.encode(Lane.DATA, batch, allocator);
-        ByteBuf other = codec.encode(Lane.DATA, List.copyOf(batch), allocator);
+        ByteBuf one = codec.encode(batch, allocator);
+        ByteBuf other = codec.encode(List.copyOf(batch), allocator);
 
         assertThat(given).as("buffers").hasSize(1);
         one.skipBytes(5);
@@ -96,9 +91,9 @@ class SharedCodecTest {
     void theNextBatchHasBytesOfItsOwnWhileTheOneBeforeWaitsForASocket() {
         Frame first = run(1, 10);
         Frame second = run(2, 10);
-        ByteBuf waiting = codec.encode(Lane.DATA, List.of(first), allocator);
-        ByteBuf next = codec.encode(Lane.DATA, List.of(first, second), allocator);
-        ByteBuf last = codec.encode(Lane.DATA, List.of(second), allocator);
+        ByteBuf waiting = codec.encode(List.of(first), allocator);
+        ByteBuf next = codec.encode(List.of(first, second), allocator);
+        ByteBuf last = codec.encode(List.of(second), allocator);
 
         assertThat(decoded(waiting)).containsExactly(first);
         assertThat(decoded(next)).containsExactly(first, second);
@@ -107,56 +102,9 @@ class SharedCodecTest {
     }
 
     @Test
-    void itIsTheFrameThatRSocketWouldMakeOfItBehindItsLength() {
-        List<Frame> batch = List.of(run(1, 10));
-        ByteBuf ours = codec.encode(Lane.BULK, batch, allocator);
-        ByteBuf wire = new FrameCodec().encode(batch, allocator);
-        ByteBuf theirs = FrameLengthCodec.encode(
-                allocator,
-                wire.readableBytes() + 6,
-                PayloadFrameCodec.encode(allocator, StreamIds.of(Lane.BULK), false, false, true, null, wire));
-
-        assertThat(ByteBufUtil.hexDump(ours)).isEqualTo(ByteBufUtil.hexDump(theirs));
-        ours.release();
-        theirs.release();
-    }
-
-    @Test
-    void onAnotherLaneItIsAnotherFrame() {
-        List<Frame> batch = List.of(run(1, 10));
-        ByteBuf one = codec.encode(Lane.DATA, batch, allocator);
-        ByteBuf other = codec.encode(Lane.CRITICAL, batch, allocator);
-
-        assertThat(one.getInt(3)).isEqualTo(StreamIds.of(Lane.DATA));
-        assertThat(other.getInt(3)).isEqualTo(StreamIds.of(Lane.CRITICAL));
-        one.release();
-        other.release();
-    }
-
-    @Test
-    void theBufferOfABatchThatEveryLinkIsDoneWithIsUsedAgain() {
-        ByteBuf one = codec.encode(Lane.DATA, List.of(run(1, 100)), allocator);
-        ByteBuf other = codec.encode(Lane.DATA, List.of(run(2, 500)), allocator);
-        assertThat(given).as("one still waits for a socket").hasSize(2);
-        one.release();
-        other.release();
-
-        ByteBuf shorter = codec.encode(Lane.DATA, List.of(run(3, 10)), allocator);
-        assertThat(given).as("no buffer more").hasSize(2);
-        assertThat(decoded(shorter)).containsExactly(run(3, 10));
-        shorter.release();
-        ByteBuf longer = codec.encode(Lane.DATA, List.of(run(4, 5_000)), allocator);
-        assertThat(decoded(longer)).as("has no room in it").containsExactly(run(4, 5_000));
-        longer.release();
-        ByteBuf brief = codec.encode(Lane.DATA, List.of(run(5, 10)), allocator);
-        assertThat(brief.capacity()).as("keeps no long buffer while it waits").isLessThanOrEqualTo(1 << 10);
-        brief.release();
-    }
-
-    @Test
     void whatIsLongIsNotKept() {
         List<Frame> batch = List.of(run(1, 300_000));
-        ByteBuf one = codec.encode(Lane.DATA, batch, allocator);
+        ByteBuf one = codec.encode(batch, allocator);
 
         assertThat(one.release()).isTrue();
     }
@@ -164,9 +112,9 @@ class SharedCodecTest {
     @Test
     void afterABatchThatCannotBeEncodedItGoesOn() {
         Frame wrong = new Publications(ORIGIN, "chat", -1, List.of(Bytes.EMPTY));
-        assertThat(catchThrowable(() -> codec.encode(Lane.DATA, List.of(wrong), allocator)))
+        assertThat(catchThrowable(() -> codec.encode(List.of(wrong), allocator)))
                 .isInstanceOf(IllegalArgumentException.class);
-        ByteBuf one = codec.encode(Lane.DATA, List.of(run(1, 10)), allocator);
+        ByteBuf one = codec.encode(List.of(run(1, 10)), allocator);
         assertThat(decoded(one)).containsExactly(run(1, 10));
         one.release();
     }
@@ -174,14 +122,14 @@ class SharedCodecTest {
     @Test
     void eachLinkGetsTheWholeBatchHoweverMuchTheOthersHaveWritten() {
         List<Frame> batch = List.of(run(1, 10));
-        codec.encode(Lane.DATA, batch, allocator).skipBytes(20).release();
-        ByteBuf second = codec.encode(Lane.DATA, batch, allocator);
+        codec.encode(batch, allocator).skipBytes(20).release();
+        ByteBuf second = codec.encode(batch, allocator);
         assertThat(decoded(second)).isEqualTo(batch);
         ByteBuffer pending = second.internalNioBuffer(0, second.readableBytes());
         pending.get(new byte[5]);
         second.skipBytes(5);
 
-        ByteBuf third = codec.encode(Lane.DATA, batch, allocator);
+        ByteBuf third = codec.encode(batch, allocator);
         third.internalNioBuffer(0, third.readableBytes()).get();
         allocator.buffer().writeBytes(third, 0, third.readableBytes()).release();
 
