@@ -44,7 +44,8 @@ public final class FanoutBenchmark {
             "--add-opens=jdk.management/com.sun.management.internal=ALL-UNNAMED");
 
     /** The kinds that also run on the baseline. */
-    private static final Set<String> COMPARED = Set.of("Grapevine", "Grapevine (single calls)");
+    private static final Set<String> COMPARED =
+            Set.of("Grapevine", "Grapevine (single calls)", "Grapevine (sequential calls)");
 
     private static final double BURST_NANOS = 0.4e9;
     private static final double WARM_UP_SECONDS = 0.8;
@@ -73,6 +74,7 @@ public final class FanoutBenchmark {
         kinds.put("Grapevine (backpressure)", BackpressureFanout.class.getName());
         kinds.put("Grapevine (immediate)", ImmediateFanout.class.getName());
         kinds.put("Grapevine (single calls)", CallsFanout.class.getName());
+        kinds.put("Grapevine (sequential calls)", SequentialCallsFanout.class.getName());
         kinds.put("bare RSocket (publishOn)", BareHopFanout.class.getName());
         kinds.put(FanoutTable.REFERENCE, BareFanout.class.getName());
         return kinds;

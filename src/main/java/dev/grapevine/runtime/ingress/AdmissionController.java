@@ -121,8 +121,8 @@ public final class AdmissionController {
 
     private final Set<Source> sources = new LinkedHashSet<>();
 
-    /** The streams that this node published to recently, and that had credit left. */
-    private final Set<String> openStreams = ConcurrentHashMap.newKeySet();
+    /** The streams that this node published to recently, and that had credit left; true if it was ample. */
+    private final Map<String, Boolean> openStreams = new ConcurrentHashMap<>();
 
     private @Nullable CommandQueue commands;
     private @Nullable PublishCompleter completer;
@@ -188,7 +188,12 @@ public final class AdmissionController {
      * publication, there was capacity and no waiter. Thread-safe.
      */
     boolean isClear(String stream, Priority priority) {
-        return !(priority == Priority.CRITICAL ? criticalBlocked : normalBlocked) && openStreams.contains(stream);
+        return !(priority == Priority.CRITICAL ? criticalBlocked : normalBlocked) && openStreams.containsKey(stream);
+    }
+
+    /** Returns whether a stream had {@link PublishQueue#AMPLE_CREDIT} after its last publication. Thread-safe. */
+    boolean hasAmpleCredit(String stream) {
+        return openStreams.getOrDefault(stream, false);
     }
 
     /** Returns whether a source may buffer just one payload. Throttled ones never limit the others. Thread-safe. */
@@ -471,21 +476,20 @@ public final class AdmissionController {
         if (ended || !Objects.requireNonNull(commands).accept(new Input.Publish(stream, payloads))) {
             return StoppedErrors.MESSAGE;
         }
-        if (room.credit(new PublishFlow(stream, false, false)) > 0) {
-            markOpen(stream);
+        long credit = room.credit(new PublishFlow(stream, false, false));
+        if (credit > 0) {
+            markOpen(stream, credit >= PublishQueue.AMPLE_CREDIT);
         } else {
             openStreams.remove(stream);
         }
         return null;
     }
 
-    void markOpen(String stream) {
-        if (!openStreams.contains(stream)) {
-            if (openStreams.size() >= MAX_OPEN_STREAMS) {
-                openStreams.clear();
-            }
-            openStreams.add(stream);
+    void markOpen(String stream, boolean hasAmpleCredit) {
+        if (openStreams.size() >= MAX_OPEN_STREAMS && !openStreams.containsKey(stream)) {
+            openStreams.clear();
         }
+        openStreams.put(stream, hasAmpleCredit);
     }
 
     /** Records for {@link #isClear} whether the next small message would have to wait. */

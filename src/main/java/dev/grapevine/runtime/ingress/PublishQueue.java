@@ -2,6 +2,7 @@ package dev.grapevine.runtime.ingress;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
+import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.runtime.support.InFlightCalls;
@@ -9,7 +10,9 @@ import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.topic.Priority;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
@@ -33,15 +36,24 @@ import reactor.core.publisher.Mono;
  */
 final class PublishQueue {
 
-    /** The maximum number of accepted messages that have not reached the core. Together they fit one batch. */
-    private static final int MAX_ACCEPTED = 64;
+    /** The maximum number of accepted messages that have not reached the core. It covers the event loop's wake-up. */
+    static final int MAX_ACCEPTED = 4096;
+
+    /** Their maximum size: what admission control passes to the core in one turn of the event loop. */
+    static final int MAX_ACCEPTED_BYTES = AdmissionController.BATCHES_PER_TURN * Waiter.BATCH_BYTES;
+
+    /** The credit that covers all accepted messages, with or without headers. */
+    static final long AMPLE_CREDIT = MAX_ACCEPTED_BYTES + MAX_ACCEPTED * 2L * DisseminationFrame.MESSAGE_OVERHEAD;
+
+    /** The bound for a stream with less credit. A slow subscriber receives at most these, or one batch, beyond it. */
+    static final int MAX_ACCEPTED_BEYOND_CREDIT = 64;
 
     private static final Logger log = LoggerFactory.getLogger(PublishQueue.class);
 
     private final AdmissionController admission;
     private final PublishCompleter completer;
     private final AtomicBoolean stopping;
-    private final InFlightCalls accepted = new InFlightCalls("messages", MAX_ACCEPTED, Waiter.BATCH_BYTES);
+    private final InFlightCalls accepted = new InFlightCalls("messages", MAX_ACCEPTED, MAX_ACCEPTED_BYTES);
     private final AtomicInteger criticalBlockers = new AtomicInteger();
     private final AtomicInteger normalBlockers = new AtomicInteger();
 
@@ -67,7 +79,7 @@ final class PublishQueue {
                 || largeBlockers(flow).get() > 0
                 || !admission.isClear(flow.stream(), priority)
                 || admission.isThrottled(flow)
-                || accepted.tryAcquire(HeaderedBytes.size(payload)) != null) {
+                || !tryAcquire(flow.stream(), HeaderedBytes.size(payload))) {
             return false;
         }
         PublishCall call = new PublishCall(flow, priority, payload, null);
@@ -75,6 +87,12 @@ final class PublishQueue {
         // If the flag is still clear, the message is ahead of the shutdown. Otherwise it may be too late, and is
         // withdrawn unless it has been published already.
         return !((stopping.get() || !isQueued) && withdraw(call));
+    }
+
+    private boolean tryAcquire(String stream, int size) {
+        return admission.hasAmpleCredit(stream)
+                ? accepted.tryAcquire(size) == null
+                : accepted.tryAcquireWithin(size, MAX_ACCEPTED_BEYOND_CREDIT, Waiter.BATCH_BYTES);
     }
 
     /**
@@ -124,7 +142,7 @@ final class PublishQueue {
     /** Returns false if the event loop has terminated. */
     private boolean enqueue(PublishCall call) {
         queue.add(call);
-        if (!drainScheduled.compareAndSet(false, true)) {
+        if (drainScheduled.get() || !drainScheduled.compareAndSet(false, true)) {
             return true;
         }
         try {
@@ -149,16 +167,18 @@ final class PublishQueue {
             failWaitingCalls();
             return;
         }
-        Queue<PublishCall> ready = new ArrayDeque<>();
+        Map<PublishFlow, Queue<PublishCall>> ready = new LinkedHashMap<>(); // so that no batch scans other flows
         for (PublishCall call = queue.poll(); call != null; call = queue.poll()) {
             if (call.isAccepted()) {
-                ready.add(call);
+                ready.computeIfAbsent(call.flow(), flow -> new ArrayDeque<>()).add(call);
             } else if (!call.isClaimed()) {
                 admission.add(call);
             }
         }
-        while (!ready.isEmpty()) {
-            publishAccepted(PublishCall.takeBatch(ready, Long.MAX_VALUE));
+        for (Queue<PublishCall> calls : ready.values()) {
+            while (!calls.isEmpty()) {
+                publishAccepted(PublishCall.takeBatch(calls, Long.MAX_VALUE));
+            }
         }
         admission.admitArrivals();
     }
@@ -172,6 +192,7 @@ final class PublishQueue {
         for (PublishCall call : batch) {
             bytes += HeaderedBytes.size(call.payload);
         }
+        admission.checkBlocked(batch.get(0).priority); // first, or the bound would be accepted once more
         accepted.release(batch.size(), bytes);
         if (refusal != null) {
             stopping.set(true);

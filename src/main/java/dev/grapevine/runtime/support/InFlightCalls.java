@@ -57,12 +57,21 @@ public final class InFlightCalls {
 
     /** Counts a call until {@link #release} and returns null, or returns the limit that the call would exceed. */
     public @Nullable String tryAcquire(long size) {
+        return tryAcquire(size, maxCalls, maxBytes);
+    }
+
+    /** Like {@link #tryAcquire(long)}, with lower limits for this call. */
+    public boolean tryAcquireWithin(long size, int calls, long bytes) {
+        return tryAcquire(size, calls, bytes) == null;
+    }
+
+    private @Nullable String tryAcquire(long size, int calls, long bytes) {
         while (true) {
             long before = state.get();
-            if (before / CALL >= maxCalls) {
+            if (before / CALL >= calls) {
                 return callLimit;
             }
-            if (before % CALL + size > maxBytes) {
+            if (before % CALL + size > bytes) {
                 return byteLimit;
             }
             if (state.compareAndSet(before, before + CALL + size)) {

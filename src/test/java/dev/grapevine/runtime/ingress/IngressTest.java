@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.NodeSettings;
+import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.PublishFlow;
@@ -507,7 +508,7 @@ class IngressTest {
     @Test
     void aMessageIsNotTakenOverPastWhatWritesHaveFilled() {
         AdmissionController gate = new AdmissionController((priority, isLarge) -> room, Schedulers.immediate());
-        gate.markOpen("t");
+        gate.markOpen("t", true);
         assertThat(gate.isClear("t", Priority.NORMAL)).isTrue();
         room = false;
         gate.afterWrite(1).subscribe().dispose();
@@ -528,8 +529,14 @@ class IngressTest {
 
         private final AdmissionController controller;
         private boolean roomForLarge = true;
+        private long credit;
 
         ByHand() {
+            this(Long.MAX_VALUE);
+        }
+
+        ByHand(long initialCredit) {
+            credit = initialCredit;
             pipeline = core.flux().subscribe(taken::add);
             Scheduler eventLoop = Schedulers.fromExecutor(task -> {
                 if (gone.get()) {
@@ -538,7 +545,19 @@ class IngressTest {
                 tasks.add(task);
                 afterTask.get().run();
             });
-            controller = new AdmissionController((priority, isLarge) -> room && (roomForLarge || !isLarge), eventLoop);
+            controller = new AdmissionController(
+                    new AdmissionController.Room() {
+                        @Override
+                        public boolean isThere(Priority priority, boolean isLarge) {
+                            return room && (roomForLarge || !isLarge);
+                        }
+
+                        @Override
+                        public long credit(PublishFlow flow) {
+                            return credit;
+                        }
+                    },
+                    eventLoop);
             submissions.open(controller);
             publish(PAYLOAD).subscribe();
             publish(Priority.CRITICAL, PAYLOAD).subscribe();
@@ -572,6 +591,14 @@ class IngressTest {
             return publish(priority, payload).toFuture().isDone();
         }
 
+        int acceptedUntilOneWaits(Bytes payload) {
+            int count = 0;
+            while (isOverAtOnce(payload)) {
+                count++;
+            }
+            return count;
+        }
+
         boolean isOverAtOnce(Bytes payload) {
             return isOverAtOnce(Priority.NORMAL, payload);
         }
@@ -596,7 +623,7 @@ class IngressTest {
 
     @Test
     void noCallPassesOneBeforeItOnTheSameThreadThatHadToWait() {
-        ByHand node = new ByHand();
+        ByHand node = new ByHand(Demand.MIN_WINDOW);
         List<String> calls = IntStream.range(0, 66).mapToObj(String::valueOf).toList();
         calls.subList(0, 65).forEach(call -> node.publish(Bytes.utf8(call)).subscribe());
         node.tasks.remove().run();
@@ -677,8 +704,31 @@ class IngressTest {
     }
 
     @Test
-    void largeMessagesAndMoreThanARunOnItsWayWaitForTheNode() {
+    void theFastPathAcceptsABurstUpToItsBound() {
         ByHand node = new ByHand();
+        assertThat(node.acceptedUntilOneWaits(PAYLOAD)).isEqualTo(4096);
+        node.run();
+        assertThat(node.acceptedUntilOneWaits(Bytes.wrap(new byte[1 << 10]))).isEqualTo(480);
+        node.run();
+        assertThat(node.published()).hasSize(4097 + 481);
+    }
+
+    @Test
+    void theFastPathNarrowsWhenASubscriberLimitsTheCredit() {
+        ByHand node = new ByHand();
+        node.credit = Demand.MIN_WINDOW;
+        node.publish(PAYLOAD).subscribe();
+        node.run();
+        assertThat(node.acceptedUntilOneWaits(PAYLOAD)).isEqualTo(64);
+
+        node.credit = Demand.MAX_WINDOW;
+        node.run();
+        assertThat(node.acceptedUntilOneWaits(PAYLOAD)).isEqualTo(4096);
+    }
+
+    @Test
+    void withLittleCreditLargeMessagesAndMoreThanARunWaitForTheNode() {
+        ByHand node = new ByHand(PublishQueue.AMPLE_CREDIT - 1);
         assertThat(node.isOverAtOnce(LARGE)).isFalse();
         node.run();
         assertThat(node.isOverAtOnce(Bytes.wrap(new byte[48 << 10]))).isTrue();
@@ -718,7 +768,7 @@ class IngressTest {
         List<Runnable> tasks = new ArrayList<>();
         AdmissionController gate =
                 new AdmissionController((priority, isLarge) -> room, Schedulers.fromExecutor(tasks::add));
-        gate.markOpen("t");
+        gate.markOpen("t", true);
         room = false;
         gate.checkBlocked(Priority.NORMAL);
         gate.checkBlocked(Priority.CRITICAL);
