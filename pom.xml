@@ -31,7 +31,7 @@
        mvn -Pci verify                           the second tier and the checks
        mvn -Pnewest-spring verify                uses the newest supported Spring Boot instead of the oldest
        mvn -Pcoverage verify                     writes target/site/jacoco/index.html; no threshold is enforced
-       mvn -Dquick package                       builds only the jar, into target-quick
+       mvn -Dquick package                       builds only the jar and its sources, into target-quick
        mvn -f samples -Dquick verify             tests the samples; -Pfull adds their longest tests
        mvn package antrun:run@released japicmp:cmp@released-api -Dmaven.test.skip    only compares the API with the last release
        The last release is compiled once from the git history, into target-released. If the history lacks its commit,
@@ -967,6 +967,16 @@
         </configuration>
       </plugin>
       <plugin>
+        <artifactId>maven-source-plugin</artifactId>
+        <version>3.3.1</version>
+        <executions>
+          <execution>
+            <id>sources</id>
+            <goals><goal>jar-no-fork</goal></goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-antrun-plugin</artifactId>
         <version>3.1.0</version>
         <executions>
@@ -1087,19 +1097,44 @@
         <configuration>
           <doclint>${javadoc.doclint}</doclint>
           <additionalOptions>
-            <!-- Internal packages need not document every parameter. -->
-            <additionalOption>-Xdoclint/package:-dev.grapevine.internal,-dev.grapevine.crdt,-dev.grapevine.protocol,-dev.grapevine.protocol.*,-dev.grapevine.wire,-dev.grapevine.storage.log,-dev.grapevine.runtime,-dev.grapevine.runtime.*,-dev.grapevine.transport.*,-dev.grapevine.simulation.*,-dev.grapevine.spring.restart,-dev.grapevine.spring.session,-dev.grapevine.spring.stomp,-dev.grapevine.spring.support</additionalOption>
+            <!-- Mostly internal packages need not document every parameter. -->
+            <additionalOption>-Xdoclint/package:-dev.grapevine.protocol,-dev.grapevine.protocol.*,-dev.grapevine.wire,-dev.grapevine.runtime,-dev.grapevine.transport.*</additionalOption>
           </additionalOptions>
-          <groups>
-            <group>
-              <title>Public API</title>
-              <packages>dev.grapevine*</packages>
-            </group>
-            <group>
-              <title>Internal</title>
-              <packages>dev.grapevine.internal:dev.grapevine.clock:dev.grapevine.crdt:dev.grapevine.protocol*:dev.grapevine.runtime*:dev.grapevine.wire:dev.grapevine.storage.log:dev.grapevine.transport.*:dev.grapevine.simulation.*:dev.grapevine.spring.restart:dev.grapevine.spring.session:dev.grapevine.spring.stomp:dev.grapevine.spring.support:dev.grapevine.spring.test</packages>
-            </group>
-          </groups>
+          <!-- The packages without API. In the others, internal types are tagged @hidden. PublicApiTest checks the tags and lists. -->
+          <excludePackageNames>
+            dev.grapevine.clock, dev.grapevine.crdt, dev.grapevine.internal, dev.grapevine.protocol.calls, dev.grapevine.protocol.conduct,
+            dev.grapevine.protocol.health, dev.grapevine.protocol.jobs, dev.grapevine.protocol.leases, dev.grapevine.protocol.peer,
+            dev.grapevine.protocol.stores, dev.grapevine.protocol.stores.quorum, dev.grapevine.protocol.stores.readiness,
+            dev.grapevine.protocol.stores.replica, dev.grapevine.protocol.topics, dev.grapevine.protocol.topics.backpressure,
+            dev.grapevine.protocol.topics.causal, dev.grapevine.protocol.topics.inbound, dev.grapevine.protocol.topics.outbound,
+            dev.grapevine.protocol.topics.replay, dev.grapevine.protocol.topics.stream, dev.grapevine.protocol.writes,
+            dev.grapevine.runtime.call, dev.grapevine.runtime.cluster, dev.grapevine.runtime.ingress, dev.grapevine.runtime.lease,
+            dev.grapevine.runtime.link, dev.grapevine.runtime.node, dev.grapevine.runtime.storage, dev.grapevine.runtime.store,
+            dev.grapevine.runtime.support, dev.grapevine.runtime.topic, dev.grapevine.simulation.network, dev.grapevine.spring.restart,
+            dev.grapevine.spring.session, dev.grapevine.spring.stomp, dev.grapevine.spring.support, dev.grapevine.spring.test,
+            dev.grapevine.storage.log, dev.grapevine.transport.rsocket.tls
+          </excludePackageNames>
+          <!-- @hidden covers neither the nested types of a type, nor its "Use" page. -->
+          <sourceFileExcludes>
+            <exclude>dev/grapevine/protocol/frame/Affiliation.java</exclude>
+            <exclude>dev/grapevine/protocol/frame/AntiEntropyFrame.java</exclude>
+            <exclude>dev/grapevine/protocol/frame/CallMessage.java</exclude>
+            <exclude>dev/grapevine/protocol/frame/ContextFrame.java</exclude>
+            <exclude>dev/grapevine/protocol/frame/DisseminationFrame.java</exclude>
+            <exclude>dev/grapevine/protocol/frame/EpidemicFrame.java</exclude>
+            <exclude>dev/grapevine/protocol/frame/MemberRumor.java</exclude>
+            <exclude>dev/grapevine/protocol/frame/MembershipFrame.java</exclude>
+            <exclude>dev/grapevine/protocol/frame/OverlayFrame.java</exclude>
+            <exclude>dev/grapevine/protocol/frame/StoreList.java</exclude>
+            <exclude>dev/grapevine/protocol/step/CallCommand.java</exclude>
+            <exclude>dev/grapevine/protocol/step/CallEvent.java</exclude>
+            <exclude>dev/grapevine/protocol/step/Effect.java</exclude>
+            <exclude>dev/grapevine/protocol/step/Input.java</exclude>
+            <exclude>dev/grapevine/protocol/step/JobPolicy.java</exclude>
+            <exclude>dev/grapevine/protocol/step/JournalEntry.java</exclude>
+            <exclude>dev/grapevine/wire/HelloCodec.java</exclude>
+          </sourceFileExcludes>
+          <use>false</use>
           <failOnWarnings>true</failOnWarnings>
           <quiet>true</quiet>
           <detectOfflineLinks>false</detectOfflineLinks>
@@ -1295,21 +1330,12 @@
                 <configuration>
                   <rules>
                     <requireReleaseVersion/>
+                    <requireJavaVersion><version>[25,)</version></requireJavaVersion>
                     <requireProperty><property>project.url</property></requireProperty>
                     <requireProperty><property>project.scm.url</property></requireProperty>
                     <requireEnvironmentVariable><variableName>MAVEN_GPG_KEY</variableName></requireEnvironmentVariable>
                   </rules>
                 </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <artifactId>maven-source-plugin</artifactId>
-            <version>3.3.1</version>
-            <executions>
-              <execution>
-                <id>sources</id>
-                <goals><goal>jar-no-fork</goal></goals>
               </execution>
             </executions>
           </plugin>
@@ -1608,6 +1634,17 @@
       <properties>
         <javadoc.doclint>all,-missing</javadoc.doclint>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <!-- The javadoc of JDK 17 crashes on a type that is nested in a record of an excluded file. -->
+              <sourceFileExcludes combine.self="override"/>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- RSocket's and Netty's queues still use Unsafe; without this each test JVM prints four lines about it. -->
@@ -1656,7 +1693,7 @@
       </build>
     </profile>
     <profile>
-      <!-- -Dquick: only the jar, as the samples need it. -->
+      <!-- -Dquick: only the jar and its sources, without tests or checks. -->
       <id>quick</id>
       <activation>
         <property>

@@ -1,8 +1,10 @@
 package dev.grapevine.bytes;
 
 /**
- * Internal, not API: a payload with encoded headers attached. Its content, length and equality are those of the payload
+ * A payload with encoded headers attached. Its content, length and equality are those of the payload
  * alone, and a slice has no headers. As a subclass, it adds no cost to payloads without headers.
+ *
+ * @hidden
  */
 public final class HeaderedBytes extends Bytes {
 

@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A replicated presence in which each member lists items, with or without counts. Its entries end with the member. A
  * key consists of the index's prefix, the member's id and epoch, and one encoded item.
+ *
+ * @hidden
  */
 public final class PresenceIndex<T> {
 

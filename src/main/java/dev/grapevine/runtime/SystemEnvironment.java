@@ -7,6 +7,8 @@ import java.util.SplittableRandom;
 /**
  * Creates the production {@link Environment} from the system clocks, system randomness and real threads. No other class
  * accesses these directly.
+ *
+ * @hidden
  */
 public final class SystemEnvironment {
 

@@ -17,6 +17,8 @@ import reactor.core.scheduler.Schedulers;
  * A bounded, elastic scheduler of daemon threads that run user code. A thread is started when a task arrives and none
  * is idle, and ends after an idle timeout. At the thread limit, tasks wait in one shared queue for the next free
  * thread, so blocking code delays other tasks only when all threads are blocked.
+ *
+ * @hidden
  */
 public final class UserThreads implements Scheduler {
 

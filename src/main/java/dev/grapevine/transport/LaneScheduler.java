@@ -7,7 +7,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Internal, not API: a weighted scheduler that decides which lane of a link, if any, sends the next batch. All lanes
+ * A weighted scheduler that decides which lane of a link, if any, sends the next batch. All lanes
  * share one limit on the bytes in flight.
  *
  * <p>Busy lanes share the link by weight, using surplus round robin (Adiseshu, Parulkar and Varghese, "A reliable and
@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A lane that was polled while empty may produce its batch at any later time, so the limit can be exceeded by one
  * batch per lane. This class reads no clock and is not thread-safe.
+ *
+ * @hidden
  */
 public final class LaneScheduler {
 

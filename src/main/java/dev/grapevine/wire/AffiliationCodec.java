@@ -9,7 +9,11 @@ import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Encodes and decodes the {@link Affiliation} at the end of a hello. */
+/**
+ * Encodes and decodes the {@link Affiliation} at the end of a hello.
+ *
+ * @hidden
+ */
 public final class AffiliationCodec {
 
     private static final List<Listing> LISTINGS = List.of(Listing.values());

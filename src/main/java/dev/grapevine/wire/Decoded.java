@@ -8,5 +8,6 @@ import java.util.List;
  *
  * @param frames the frames in order, unmodifiable
  * @param skipped the number of frames and rumors that were skipped because this version does not know their type
+ * @hidden
  */
 public record Decoded(List<Frame> frames, int skipped) {}

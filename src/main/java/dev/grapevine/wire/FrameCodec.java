@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * body of each frame, so a reader can skip unknown types and trailing fields. See {@code docs/internals/wire-format.md}.
  *
  * <p>This class is not thread-safe: it reuses a scratch array between calls.
+ *
+ * @hidden
  */
 public final class FrameCodec {
 

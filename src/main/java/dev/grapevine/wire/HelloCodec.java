@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * Encodes and decodes the handshake messages, {@link Hello} and {@link Refusal}. Their layout is the same in every
  * protocol version, apart from appended fields, so that members with incompatible versions can still detect the
  * mismatch.
+ *
+ * @hidden
  */
 public final class HelloCodec {
 

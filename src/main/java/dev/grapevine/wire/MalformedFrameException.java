@@ -5,6 +5,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Signals input that violates the wire format, which closes the sender's link. It has no stack trace: only the input
  * matters, and a hostile sender must not be able to make failures expensive.
+ *
+ * @hidden
  */
 public final class MalformedFrameException extends RuntimeException {
 

@@ -7,6 +7,7 @@ import dev.grapevine.protocol.step.DialFailure;
  *
  * @param failure the kind of failure, which must be one that a responding peer can report
  * @param detail a human-readable description, truncated to {@value #MAX_DETAIL_LENGTH} characters
+ * @hidden
  */
 public record Refusal(DialFailure failure, String detail) {
 

@@ -3,6 +3,7 @@ package dev.grapevine.release;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.domain.JavaMember;
@@ -26,24 +27,27 @@ import javax.xml.xpath.XPathConstants;
 import javax.xml.xpath.XPathFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.w3c.dom.NodeList;
 
 /** The build compares the packages and types that the pom lists with the released version. */
 @Tag("ci")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PublicApiTest {
 
     private static final String ROOT = "dev.grapevine";
+
+    private final JavaClasses main = new ClassFileImporter()
+            .withImportOption(location -> !location.contains("/test-classes/"))
+            .importPackages(ROOT);
 
     @Test
     void everyTypeThatAPublicSignatureNamesIsComparedWithTheReleasedVersion() throws Exception {
         Set<String> listed = listed();
         Set<String> missing = new TreeSet<>();
-        new ClassFileImporter()
-                .withImportOption(location -> !location.contains("/test-classes/")).importPackages(ROOT).stream()
-                        .filter(type -> isListed(type, listed) && isVisible(type))
-                        .forEach(type -> named(type)
-                                .filter(other -> other.getPackageName().startsWith(ROOT) && !isListed(other, listed))
-                                .forEach(other -> missing.add(other.getName() + ", named by " + type.getName())));
+        main.stream().filter(type -> isListed(type, listed) && isVisible(type)).forEach(type -> named(type)
+                .filter(other -> other.getPackageName().startsWith(ROOT) && !isListed(other, listed))
+                .forEach(other -> missing.add(other.getName() + ", named by " + type.getName())));
         assertThat(missing)
                 .as("types in public signatures that the pom does not list for japicmp")
                 .isEmpty();
@@ -70,13 +74,7 @@ class PublicApiTest {
 
     @Test
     void theJavadocOverviewLinksToExactlyThePublicTypes() throws Exception {
-        Set<String> listed = listed();
-        List<String> types = new ClassFileImporter()
-                .withImportOption(location -> !location.contains("/test-classes/")).importPackages(ROOT).stream()
-                        .filter(type -> type.isTopLevelClass() && isListed(type, listed) && isVisible(type))
-                        .map(JavaClass::getName)
-                        .filter(name -> !isMarkedInternal(name))
-                        .toList();
+        List<String> types = apiTypes().map(JavaClass::getName).toList();
 
         Stream<String> linked = Pattern.compile("\\{@link ([\\w.]+)}")
                 .matcher(Files.readString(Path.of("src/main/javadoc/overview.html")))
@@ -85,27 +83,83 @@ class PublicApiTest {
         assertThat(linked.distinct()).containsExactlyInAnyOrderElementsOf(types);
     }
 
-    private static boolean isMarkedInternal(String type) {
+    @Test
+    void theJavadocExcludesExactlyThePackagesWithoutApi() throws Exception {
+        Set<String> internal = main.stream().map(JavaClass::getPackageName).collect(Collectors.toSet());
+        apiTypes().map(JavaClass::getPackageName).forEach(internal::remove);
+
+        assertThat(excludedPackages()).containsExactlyInAnyOrderElementsOf(internal);
+    }
+
+    @Test
+    void internalTypesOfPublishedPackagesAreHidden() throws Exception {
+        Set<String> listed = listed();
+        List<String> excluded = excludedPackages();
+
+        assertThat(publicTypes()
+                        .filter(type -> !excluded.contains(type.getPackageName()))
+                        .filter(type -> !isListed(type, listed) && !isHidden(type))
+                        .map(JavaClass::getName))
+                .as("internal types whose comment lacks @hidden")
+                .isEmpty();
+    }
+
+    @Test
+    void theJavadocExcludesTheFilesOfHiddenTypesWithNestedTypes() throws Exception {
+        Stream<String> files = main.stream()
+                .filter(PublicApiTest::isVisible)
+                .flatMap(type -> type.getEnclosingClass().stream())
+                .filter(outer -> outer.isTopLevelClass() && isHidden(outer))
+                .map(PublicApiTest::file);
+
+        assertThat(pom("//sourceFileExcludes/exclude"))
+                .containsExactlyInAnyOrderElementsOf(files.distinct().toList());
+    }
+
+    private static String file(JavaClass type) {
+        return type.getName().replace('.', '/') + ".java";
+    }
+
+    private Stream<JavaClass> publicTypes() {
+        return main.stream().filter(type -> type.isTopLevelClass() && isVisible(type));
+    }
+
+    private Stream<JavaClass> apiTypes() throws Exception {
+        Set<String> listed = listed();
+        return publicTypes().filter(type -> isListed(type, listed) && !isHidden(type));
+    }
+
+    /** The indentation tells the type's own tag from that of a member. */
+    private static boolean isHidden(JavaClass type) {
         try {
-            return Files.readString(Path.of("src/main/java", type.replace('.', '/') + ".java"))
-                    .contains("* Internal, not API");
+            return Files.readAllLines(Path.of("src/main/java", file(type))).contains(" * @hidden");
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private static Set<String> listed() throws Exception {
-        NodeList includes = (NodeList) XPathFactory.newInstance()
+    private static List<String> excludedPackages() throws Exception {
+        return pom("//plugin[artifactId='maven-javadoc-plugin']//excludePackageNames")
+                .flatMap(names -> Stream.of(names.split(",")))
+                .map(String::strip)
+                .toList();
+    }
+
+    private static Stream<String> pom(String path) throws Exception {
+        NodeList nodes = (NodeList) XPathFactory.newInstance()
                 .newXPath()
                 .evaluate(
-                        "//plugin[artifactId='japicmp-maven-plugin']//include",
+                        path,
                         DocumentBuilderFactory.newInstance()
                                 .newDocumentBuilder()
                                 .parse(new File("pom.xml")),
                         XPathConstants.NODESET);
-        Set<String> listed = IntStream.range(0, includes.getLength())
-                .mapToObj(i -> includes.item(i).getTextContent())
-                .collect(Collectors.toSet());
+        return IntStream.range(0, nodes.getLength()).mapToObj(i -> nodes.item(i).getTextContent());
+    }
+
+    private static Set<String> listed() throws Exception {
+        Set<String> listed =
+                pom("//plugin[artifactId='japicmp-maven-plugin']//include").collect(Collectors.toSet());
         assertThat(listed).contains(ROOT);
         return listed;
     }

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param listing how the dialler's seeds list the dialled address
  * @param seeds the hashes of the dialler's seed addresses
  * @param uptimeMillis how long ago the member began to join, or 0 if that is unknown
+ * @hidden
  */
 public record Affiliation(
         List<Long> lineage, @Nullable Origin expected, Listing listing, List<Long> seeds, long uptimeMillis) {

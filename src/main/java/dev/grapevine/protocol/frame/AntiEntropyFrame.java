@@ -7,7 +7,11 @@ import dev.grapevine.crdt.CausalContext;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The frames that replicate stores: deltas, anti-entropy digests, range comparison and state transfer. */
+/**
+ * The frames that replicate stores: deltas, anti-entropy digests, range comparison and state transfer.
+ *
+ * @hidden
+ */
 public sealed interface AntiEntropyFrame extends Frame
         permits AntiEntropyFrame.Operations,
                 AntiEntropyFrame.StoreDigest,

@@ -3,7 +3,11 @@ package dev.grapevine.protocol.frame;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
 
-/** A message of the protocol for requests and jobs. A job is a call whose reply is its acknowledgement. */
+/**
+ * A message of the protocol for requests and jobs. A job is a call whose reply is its acknowledgement.
+ *
+ * @hidden
+ */
 public sealed interface CallMessage {
 
     /** The maximum number of replies that a stream may have requested and not yet received. */

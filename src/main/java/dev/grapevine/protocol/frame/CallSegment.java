@@ -11,6 +11,7 @@ import java.util.List;
  * @param sequence the number of this segment, counted from 1; 0 if it has no messages to deliver
  * @param acknowledged the number of the last segment that the sender has received in order
  * @param messages at most {@value #MAX_MESSAGES} messages
+ * @hidden
  */
 public record CallSegment(long from, long to, long sequence, long acknowledged, List<CallMessage> messages)
         implements Frame {

@@ -9,7 +9,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BiFunction;
 
-/** The frames that carry the {@linkplain SettledDots settled part} of a causal context by its hash. */
+/**
+ * The frames that carry the {@linkplain SettledDots settled part} of a causal context by its hash.
+ *
+ * @hidden
+ */
 public sealed interface ContextFrame extends AntiEntropyFrame {
 
     /** The maximum number of parts in a query or an answer. */

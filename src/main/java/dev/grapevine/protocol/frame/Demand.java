@@ -11,6 +11,7 @@ import java.util.List;
  * @param leaseMillis how long a publisher without credit waits for a member that does not respond; 0 for no limit at
  *     all
  * @param strict whether a subscriber asked for backpressure; otherwise only {@code publishAll} is limited
+ * @hidden
  */
 public record Demand(long window, long leaseMillis, boolean strict) {
 

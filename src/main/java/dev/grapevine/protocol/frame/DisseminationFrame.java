@@ -8,6 +8,8 @@ import java.util.List;
 /**
  * The frames of topics. A stream is the sequence of messages, numbered from 1, that one origin publishes to one topic
  * with one priority.
+ *
+ * @hidden
  */
 public sealed interface DisseminationFrame extends Frame {
 

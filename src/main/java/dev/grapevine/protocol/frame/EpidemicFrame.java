@@ -7,6 +7,8 @@ import java.util.List;
  * The frames of one rumor-mongering exchange (Demers et al. 1987, section 1.4): an offer, an optional answer, and
  * optional feedback on the rumors received. The rumors are store operations. Each frame states which response it
  * expects, so members with different strategies interoperate.
+ *
+ * @hidden
  */
 public sealed interface EpidemicFrame extends Frame {
 

@@ -4,7 +4,11 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import java.util.Map;
 
-/** A SWIM membership update about one member. The membership core decides which update overrides which. */
+/**
+ * A SWIM membership update about one member. The membership core decides which update overrides which.
+ *
+ * @hidden
+ */
 public sealed interface MemberRumor {
 
     /** Returns the member that the update is about. */

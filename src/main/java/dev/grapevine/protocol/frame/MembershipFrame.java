@@ -4,7 +4,11 @@ import dev.grapevine.membership.Origin;
 import java.util.List;
 import java.util.Map;
 
-/** The frames of SWIM. Nearly all of them piggyback membership updates (SWIM, section 4.1). */
+/**
+ * The frames of SWIM. Nearly all of them piggyback membership updates (SWIM, section 4.1).
+ *
+ * @hidden
+ */
 public sealed interface MembershipFrame extends Frame {
 
     /** The maximum number of updates per frame. */

@@ -16,6 +16,7 @@ import java.util.TreeMap;
  *     a later update
  * @param hash the first {@value #HASH_BYTES} bytes of the SHA-256 of the entries in key order, with each string encoded
  *     as its byte length (4 bytes, big-endian) followed by its UTF-8; empty for empty metadata
+ * @hidden
  */
 public record MetadataDigest(long version, Bytes hash) {
 

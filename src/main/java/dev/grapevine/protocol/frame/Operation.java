@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param key the key
  * @param value the value written, or null for a removal
  * @param superseded the writes to the same key that the writer had observed, which this operation replaces
+ * @hidden
  */
 public record Operation(
         Dot dot, HybridTimestamp stamp, Bytes key, @Nullable Bytes value, List<Dot> superseded) {

@@ -7,6 +7,8 @@ import java.util.List;
 /**
  * The frames that maintain the overlay in partial-view mode. See Leitão, Pereira and Rodrigues, "HyParView: a
  * membership protocol for reliable gossip-based broadcast", DSN 2007, sections 4.2 to 4.4.
+ *
+ * @hidden
  */
 public sealed interface OverlayFrame extends Frame {
 

@@ -6,6 +6,7 @@ package dev.grapevine.protocol.frame;
  * @param hops the number of members that have forwarded the message, from 0 at the publisher to {@value #MAX_HOPS}
  * @param micros the total one-way latency of the links as measured by probes, in microseconds; at most
  *     {@value #MAX_MICROS}
+ * @hidden
  */
 public record PathMetrics(int hops, int micros) {
 

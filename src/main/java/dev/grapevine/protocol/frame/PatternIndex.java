@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A set of {@linkplain StreamName#pattern pattern stream names} as a trie of their tokens, so that a lookup does not
  * depend on the number of patterns. Not thread-safe.
+ *
+ * @hidden
  */
 public final class PatternIndex {
 

@@ -2,7 +2,11 @@ package dev.grapevine.protocol.frame;
 
 import org.jspecify.annotations.Nullable;
 
-/** The syntax of topic patterns, which is that of NATS subjects. */
+/**
+ * The syntax of topic patterns, which is that of NATS subjects.
+ *
+ * @hidden
+ */
 public final class PatternSyntax {
 
     /** The maximum length in characters, which leaves room for the prefix of a {@linkplain StreamName stream name}. */

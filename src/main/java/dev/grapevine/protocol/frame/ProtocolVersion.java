@@ -1,6 +1,10 @@
 package dev.grapevine.protocol.frame;
 
-/** The protocol versions of this release and of the previous one. Peers outside this range are refused. */
+/**
+ * The protocol versions of this release and of the previous one. Peers outside this range are refused.
+ *
+ * @hidden
+ */
 public final class ProtocolVersion {
 
     public static final int CURRENT = 7;

@@ -14,6 +14,7 @@ import java.util.List;
  * @param frame the relayed frame; an empty digest only signals that the route is open
  * @param version the sender's protocol version, in place of a hello between members without a link; 1 for none
  * @param uptimeMillis the uptime of the sender, likewise, or 0
+ * @hidden
  */
 public record Relayed(Origin sender, List<Origin> to, Lane lane, Frame frame, int version, long uptimeMillis)
         implements Frame {

@@ -11,6 +11,7 @@ import java.util.List;
  * @param refused whether the sender is unready because its own dials are refused
  * @param behind whether the sender is unready and knows of data that it lacks: a ready peer's, or a lost peer's
  * @param incompleteMillis for how much longer the sender counts as ready with incomplete data, or 0
+ * @hidden
  */
 public record StoreList(boolean ready, List<Held> stores, boolean refused, boolean behind, long incompleteMillis)
         implements Frame {

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * serves patterns that start with a wildcard. It is built for the first pattern. Not thread-safe.
  *
  * @param <V> the type of the values
+ * @hidden
  */
 public final class StreamIndex<V> {
 

@@ -9,6 +9,8 @@ import java.util.List;
  * messages under that name with a prefix character. Both have the same guarantees, and a critical message never waits
  * for an earlier normal one. A causal topic has a single stream with a different prefix, because its messages carry
  * dependencies that other readers could not parse.
+ *
+ * @hidden
  */
 public final class StreamName {
 

@@ -42,6 +42,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A single observer never removes a member while others could confirm the suspicion.
  *   <li>An invalid claim never throws, but yields an {@link Effect.Rejected}.
  * </ul>
+ *
+ * @hidden
  */
 public final class SwimCore implements MemberView {
 

@@ -38,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A node counts as starting until it has a ready peer, or is ready and has had a link. A refusal is
  * {@code FOREIGN_CLUSTER}, or {@code NOT_READY} if a starting node may be admitted on a later attempt.
+ *
+ * @hidden
  */
 public final class DeploymentGuard {
 

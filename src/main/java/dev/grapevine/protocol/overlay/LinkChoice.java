@@ -5,6 +5,8 @@ import dev.grapevine.membership.MemberId;
 /**
  * Chooses which of two connections between the same members to keep. Both sides reach the same result without
  * communicating: if each dialled one, the connection dialled by the smaller id wins.
+ *
+ * @hidden
  */
 public final class LinkChoice {
 

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A command from a local caller or handler. Ids are unique within a node. Each command that brings a new id is answered
  * by exactly one {@link CallEvent.Terminal}. Durations are in nanoseconds.
+ *
+ * @hidden
  */
 public sealed interface CallCommand {
 

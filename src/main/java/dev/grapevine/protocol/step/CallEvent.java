@@ -10,7 +10,11 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** An event for a local caller or handler; see {@link CallCommand}. */
+/**
+ * An event for a local caller or handler; see {@link CallCommand}.
+ *
+ * @hidden
+ */
 public sealed interface CallEvent {
 
     /** The last event for the id of a command. */

@@ -14,6 +14,7 @@ import java.util.random.RandomGenerator;
  *
  * @param resumeAt when the job could start again after the last one that counted, in wall-clock milliseconds like the
  *     epoch of an origin
+ * @hidden
  */
 public record Departures(int count, long resumeAt) {
 

@@ -5,6 +5,7 @@ package dev.grapevine.protocol.step;
  *
  * @param directory changes when the files are not the ones that the previous run wrote: they are new, copied or restored
  * @param history also changes when the previous run may have confirmed a write that the directory lacks
+ * @hidden
  */
 public record DirectoryId(long directory, long history) {
 

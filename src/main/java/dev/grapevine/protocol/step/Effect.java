@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each effect belongs to one family, and each family has one handler in the runtime. The membership effects of a
  * step are applied first, then its store effects, then the rest in their order.
+ *
+ * @hidden
  */
 public sealed interface Effect {
 

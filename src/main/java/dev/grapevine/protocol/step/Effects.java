@@ -1,6 +1,10 @@
 package dev.grapevine.protocol.step;
 
-/** The sink to which a core adds its effects, in order. */
+/**
+ * The sink to which a core adds its effects, in order.
+ *
+ * @hidden
+ */
 @FunctionalInterface
 public interface Effects {
 

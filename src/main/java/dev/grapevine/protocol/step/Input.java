@@ -15,7 +15,11 @@ import java.util.function.IntConsumer;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** An event or a command for a protocol core. Every input except {@link Tick} and {@link Calls} belongs to one family. */
+/**
+ * An event or a command for a protocol core. Every input except {@link Tick} and {@link Calls} belongs to one family.
+ *
+ * @hidden
+ */
 public sealed interface Input {
 
     /** An event from the transport or from seed resolution. */

@@ -9,7 +9,11 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Jobs in ordered lanes, which take turns or stand for keys. The lane and the order of a job must not change meanwhile. */
+/**
+ * Jobs in ordered lanes, which take turns or stand for keys. The lane and the order of a job must not change meanwhile.
+ *
+ * @hidden
+ */
 public final class JobLanes<J> {
 
     private final Function<J, @Nullable Object> laneOf;

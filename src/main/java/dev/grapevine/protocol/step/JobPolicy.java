@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param isStored whether the job was enqueued. Its owner then submits one attempt at a time, and only its handler's
  *     failures count toward {@code maxAttempts}
+ * @hidden
  */
 public record JobPolicy(int maxAttempts, long minBackoff, long maxBackoff, long timeout, boolean isStored) {
 

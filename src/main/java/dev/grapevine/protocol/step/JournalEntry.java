@@ -7,7 +7,11 @@ import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.protocol.frame.Operation;
 import org.jspecify.annotations.Nullable;
 
-/** A change of a store that must be persisted. Replaying the entries in order reproduces the stores. Immutable. */
+/**
+ * A change of a store that must be persisted. Replaying the entries in order reproduces the stores. Immutable.
+ *
+ * @hidden
+ */
 public sealed interface JournalEntry {
 
     /** Returns the approximate memory that the entry holds while it is queued. */

@@ -2,7 +2,11 @@ package dev.grapevine.protocol.step;
 
 import org.jspecify.annotations.NullMarked;
 
-/** The current {@link Phase}. It may skip phases, as after a failure, but never returns to one. Internal; thread-safe. */
+/**
+ * The current {@link Phase}. It may skip phases, as after a failure, but never returns to one. Internal; thread-safe.
+ *
+ * @hidden
+ */
 @NullMarked
 public final class Lifecycle {
 

@@ -9,5 +9,6 @@ import dev.grapevine.membership.Origin;
  * @param dips how often one has dropped below that mark
  * @param sentBytes the bytes that the transport has taken
  * @param busyNanos the time for which sent bytes have awaited their acknowledgement
+ * @hidden
  */
 public record LinkLoad(Origin peer, boolean isFull, long dips, long sentBytes, long busyNanos) {}

@@ -12,6 +12,7 @@ import java.util.List;
  * @param standalone whether there is nobody to look for: the node has no seeds, or lists only its own address
  * @param refusals a description of each address whose latest answer was to refuse this node
  * @param silent each lookup that timed out, and each address that a lookup lists and whose latest dial timed out
+ * @hidden
  */
 public record PeerSearch(
         boolean pending,

@@ -1,6 +1,10 @@
 package dev.grapevine.protocol.step;
 
-/** The phases of a node's {@link Lifecycle}, in order. Internal. */
+/**
+ * The phases of a node's {@link Lifecycle}, in order. Internal.
+ *
+ * @hidden
+ */
 public enum Phase {
     NEW,
     BOUND,

@@ -7,6 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reports the capacity for publishing. The runtime queries it on the event loop before it publishes. The answers are
  * advisory: the core does not hold back a message that is submitted regardless.
+ *
+ * @hidden
  */
 public interface PublishCapacity {
 

@@ -7,5 +7,6 @@ package dev.grapevine.protocol.step;
  * @param bulk whether the calls are {@code publishAll}, which default subscribers may also pause
  * @param feedback whether the calls come from a subscriber that applies backpressure to the same topic and may be
  *     waiting for them
+ * @hidden
  */
 public record PublishFlow(String stream, boolean bulk, boolean feedback) {}

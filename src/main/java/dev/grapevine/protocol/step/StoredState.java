@@ -7,6 +7,7 @@ import dev.grapevine.crdt.DotMap;
  * The complete state of one store, as it is persisted.
  *
  * @param emptiedAt for a tombstone, a time after the store's last write, on its writers' clocks; or 0
+ * @hidden
  */
 public record StoredState(String store, DotMap.Snapshot state, long emptiedAt) {
 

@@ -43,6 +43,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Rates derive from the configured ones, never from the previous tuning, so adaptations do not accumulate.
  *   <li>The current tuning is the last one reported. A change within the hysteresis is neither applied nor reported.
  * </ul>
+ *
+ * @hidden
  */
 public final class TuningCore {
 
