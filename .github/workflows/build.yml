@@ -110,6 +110,8 @@ jobs:
           -Dgrapevine.swarm.firstSeed=${{ github.run_number }}${{ matrix.java }}0000 verify
       - name: Samples
         run: mvn -B -ntp -f samples -Dquick -Pfull verify
+      - name: Compile the benchmarks
+        run: mvn -B -ntp -Pbench,peers test-compile
       - uses: actions/upload-artifact@v5
         if: failure()
         with:
