@@ -22,7 +22,7 @@ class TestTagsTest {
     private static final Pattern UNKNOWN_TAG = lines(" *@Tag\\(\"(?!(ci|full|real-time)\")");
     private static final Pattern REAL_TIME = lines(" *@Tag\\(\"real-time\"|class \\w+ extends \\w+Nodes");
     private static final Pattern OWN_EXECUTION = lines("(public )?class \\w+(Process|Tck|BlockHound|BareClasspath"
-            + "|NoActuator|SpringCloud|Tracer|NativeTls|Tomcat|OldVersions)Test");
+            + "|NoActuator|SpringCloud|Tracer|NativeTls|Tomcat|Flyway|OldVersions)Test");
     private static final Pattern WAITS = lines(" [^\"\n]*(LoopbackCluster\\.start|Await\\.until)\\(");
     private static final Pattern SEEDS = lines(" +Seeds\\.run\\(");
 
