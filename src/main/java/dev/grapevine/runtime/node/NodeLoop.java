@@ -56,7 +56,13 @@ final class NodeLoop {
         this.links = bound.links();
         this.admission = admission;
         this.tickNanos = settings.tickInterval().toNanos();
-        this.core = new NodeCore(self, settings, environment.random(), environment.now());
+        this.core = new NodeCore(
+                self,
+                settings,
+                Durations.toNanos(node.config().lastCopyTimeout(), Long.MAX_VALUE / 4),
+                bound.transport().limits().maxConnections(),
+                environment.random(),
+                environment.now());
         this.timers = new NodeTimers(node, links, admission, core);
         this.gossip =
                 new GossipRoundPipeline(settings.tickInterval(), eventLoop, environment.nanos(), this::untilRound);
@@ -64,8 +70,6 @@ final class NodeLoop {
         this.antiEntropy =
                 new AntiEntropyPipeline(node.views(), node.log(), node.observer(), node.commands(), eventLoop);
         this.dispatcher = new EffectDispatcher(self.origin(), node, eventLoop, links, admission);
-        core.setLastCopyTimeout(Durations.toNanos(node.config().lastCopyTimeout(), Long.MAX_VALUE / 4));
-        core.setMaxConnections(bound.transport().limits().maxConnections());
         node.handshake().setMembershipCheck(core::refusalOf);
         node.handshake().onRedial(peer -> node.commands().accept(new Input.Redialled(peer)));
         node.handshake().setDeployment(core.deployment(), core.starts(), environment::now);
