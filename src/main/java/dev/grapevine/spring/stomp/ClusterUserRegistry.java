@@ -3,7 +3,6 @@ package dev.grapevine.spring.stomp;
 import static java.util.stream.Collectors.toSet;
 
 import java.security.Principal;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.simp.user.SimpSession;
@@ -65,7 +64,7 @@ record ClusterUserRegistry(SessionDirectory directory) implements SimpUserRegist
     private record Session(String getId, User getUser) implements SimpSession {
         @Override
         public Set<SimpSubscription> getSubscriptions() {
-            return getUser.directory.sessions(getUser.getName).getOrDefault(getId, Map.of()).entrySet().stream()
+            return getUser.directory.destinations(getUser.getName, getId).entrySet().stream()
                     .map(each -> new Subscription(each.getKey(), each.getValue(), this))
                     .collect(toSet());
         }

@@ -35,10 +35,15 @@ final class SessionDirectory implements ApplicationListener<AbstractSubProtocolE
     /** Clients choose their subscriptions, so one session must not fill the cluster's state budget. */
     private static final int MAX_SHARED_CHARS = 16_384;
 
+    /** A session's subscriptions: the destinations by subscription id. */
+    record Subscriptions(Map<String, String> destinations) {
+        static final Subscriptions NONE = new Subscriptions(Map.of());
+    }
+
     final SimpUserRegistry local;
     private final StompCounts counts;
     private final Map<String, String> namesByLocalSession = new ConcurrentHashMap<>();
-    private final Map<String, Map<String, Map<String, String>>> users = new ConcurrentHashMap<>();
+    private final Map<String, Map<String, Subscriptions>> users = new ConcurrentHashMap<>();
     private volatile @Nullable Presence<Bytes, Bytes> presence;
 
     SessionDirectory(@Qualifier("userRegistry") SimpUserRegistry local, StompCounts counts) {
@@ -58,9 +63,13 @@ final class SessionDirectory implements ApplicationListener<AbstractSubProtocolE
         return users.keySet();
     }
 
-    /** Returns, for each session id, the destinations by subscription id. */
-    Map<String, Map<String, String>> sessions(String user) {
+    /** Returns the user's sessions by id. */
+    Map<String, Subscriptions> sessions(String user) {
         return users.getOrDefault(user, Map.of());
+    }
+
+    Map<String, String> destinations(String user, String session) {
+        return sessions(user).getOrDefault(session, Subscriptions.NONE).destinations();
     }
 
     /** Every session counts as local while the adapter backs off. */
@@ -87,7 +96,7 @@ final class SessionDirectory implements ApplicationListener<AbstractSubProtocolE
         if (user == null || user.isEmpty()) {
             return;
         }
-        Map<String, String> subscriptions = new HashMap<>(sessions(user).getOrDefault(session, Map.of()));
+        Map<String, String> subscriptions = new HashMap<>(destinations(user, session));
         String destination = event instanceof SessionSubscribeEvent ? headers.getDestination() : null;
         if (headers.getSubscriptionId() != null) {
             subscriptions.compute(headers.getSubscriptionId(), (id, old) -> destination);
@@ -135,8 +144,8 @@ final class SessionDirectory implements ApplicationListener<AbstractSubProtocolE
 
     private void update(String user, String session, @Nullable Map<String, String> subscriptions) {
         users.compute(user, (name, known) -> {
-            Map<String, Map<String, String>> sessions = known == null ? new ConcurrentHashMap<>() : known;
-            sessions.compute(session, (id, old) -> subscriptions);
+            Map<String, Subscriptions> sessions = known == null ? new ConcurrentHashMap<>() : known;
+            sessions.compute(session, (id, old) -> subscriptions == null ? null : new Subscriptions(subscriptions));
             return sessions.isEmpty() ? null : sessions;
         });
     }
