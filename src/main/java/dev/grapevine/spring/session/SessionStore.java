@@ -116,7 +116,7 @@ final class SessionStore {
             if (!SessionIds.isWellFormed(id)) {
                 return Mono.empty();
             }
-            // A miss makes Spring discard the cookie, so it never rests on the lease.
+            // A miss makes Spring discard the cookie, so catch up with the other members before reporting one.
             Session session = lease.isValid() ? read(id) : null;
             return session != null ? Mono.just(session) : lease.renew().then(Mono.fromSupplier(() -> read(id)));
         }));
@@ -232,7 +232,7 @@ final class SessionStore {
         });
     }
 
-    /** Unlike other writes, a logout outwaits the {@link ReadLease} even of a member that is known to be slow. */
+    /** Unlike other writes, a logout also waits for members known to be slow, until their {@link ReadLease} expires. */
     private Mono<Void> awaitAllMembers() {
         return local.awaitConverged(ReadLease.LENGTH).onErrorComplete(NotConfirmedException.class);
     }

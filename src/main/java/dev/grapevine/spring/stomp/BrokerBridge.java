@@ -36,7 +36,10 @@ record BrokerBridge(
     /** No pattern matches this prefix in any release, so an application's wildcard never receives users' messages. */
     static final String TOPIC = "grapevine.cache.spring.stomp";
 
-    /** Subscribes to the channels for good, since an ordered session counts their handlers once, and returns the start. */
+    /**
+     * Subscribes to the broker's channels, and returns a {@code Mono} that starts the bridge. It never unsubscribes,
+     * because a session that preserves message order counts a channel's handlers only once.
+     */
     Mono<Void> connect(Grapevine node) {
         for (String prefix : localPrefixes) {
             boolean isRooted = prefix.startsWith("/")

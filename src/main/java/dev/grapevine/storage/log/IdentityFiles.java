@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a record that is void in a copy of its directory. The record names the attributes of an empty file, the anchor,
- * which never changes. It is overwritten in place, which needs no free space. Used by one thread at a time.
+ * Stores a record that is valid only in the original directory, not in a copy. The record includes the inode and times
+ * of an empty file, the anchor, which a copy does not preserve. The record is overwritten in place, so an update needs
+ * no free space. Used by one thread at a time.
  */
 final class IdentityFiles {
 
