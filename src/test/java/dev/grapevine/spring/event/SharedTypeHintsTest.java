@@ -8,12 +8,14 @@ import org.junit.jupiter.api.Test;
 import org.springframework.aot.generate.GenerationContext;
 import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.aot.hint.predicate.RuntimeHintsPredicates;
 import org.springframework.beans.factory.aot.AotServices;
 import org.springframework.beans.factory.aot.BeanRegistrationAotContribution;
 import org.springframework.beans.factory.aot.BeanRegistrationAotProcessor;
 import org.springframework.beans.factory.support.RegisteredBean;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
+import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -43,6 +45,22 @@ class SharedTypeHintsTest {
                             .withMemberCategory(MemberCategory.INVOKE_DECLARED_CONSTRUCTORS))
                     .accepts(hints);
         }
+    }
+
+    @Test
+    void cacheKeysAndSrvSeedsHaveHints() throws ClassNotFoundException {
+        RuntimeHints hints = new RuntimeHints();
+
+        AotServices.factories().load(RuntimeHintsRegistrar.class).stream()
+                .filter(registrar -> registrar.getClass().getName().startsWith("dev.grapevine."))
+                .forEach(registrar -> registrar.registerHints(hints, null));
+
+        assertThat(RuntimeHintsPredicates.reflection().onFieldAccess(SimpleKey.class, "params"))
+                .accepts(hints);
+        assertThat(RuntimeHintsPredicates.reflection()
+                        .onType(Class.forName("com.sun.jndi.dns.DnsContextFactory"))
+                        .withMemberCategory(MemberCategory.INVOKE_PUBLIC_CONSTRUCTORS))
+                .accepts(hints);
     }
 
     /** As Spring does for each bean, with the processors that it finds on the class path. */
