@@ -41,6 +41,15 @@ spec:
       containers:
         - name: orders
           image: registry.example/orders:1.0.0
+          resources:
+            requests: {cpu: 500m, memory: 2Gi}
+            limits: {memory: 2Gi} # by default, the JVM's heap is a quarter of this
+          securityContext: # meets the "restricted" Pod Security level
+            runAsNonRoot: true
+            runAsUser: 1000 # omit it if the image or the platform sets a numeric user other than root
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
           env:
             - {name: GRAPEVINE_EXPECTEDMEMBERS, value: "3"} # replicas, or an autoscaler's minReplicas
           ports:

@@ -136,6 +136,18 @@ class KubernetesGuideTest {
     }
 
     @Test
+    void thePodIsRestrictedAndHasResources() {
+        JsonNode container = named("Deployment", "orders").at("/spec/template/spec/containers/0");
+        JsonNode security = container.at("/securityContext");
+        assertThat(security.at("/runAsNonRoot").toString()).isEqualTo("true");
+        assertThat(security.at("/allowPrivilegeEscalation").toString()).isEqualTo("false");
+        assertThat(security.at("/capabilities/drop/0").asString()).isEqualTo("ALL");
+        assertThat(security.at("/seccompProfile/type").asString()).isEqualTo("RuntimeDefault");
+        assertThat(container.at("/resources/requests").propertyNames()).containsExactly("cpu", "memory");
+        assertThat(container.at("/resources/limits/memory")).isEqualTo(container.at("/resources/requests/memory"));
+    }
+
+    @Test
     void theDeploymentExpectsItsReplicas() {
         assertThat(expectedMembers().at("/name").asString()).isEqualTo("GRAPEVINE_EXPECTEDMEMBERS");
         assertThat(expectedMembers().at("/value").asInt())
