@@ -73,8 +73,21 @@ public final class InitialSync {
      * Names the conditions of readiness that the node is waiting for, or was when its sync timed out. They explain
      * the progress, and {@link #equals} ignores them.
      *
-     * @return names such as {@code seeds}, {@code data} or {@code vote}, to which later releases may add; empty once the
-     *     sync is complete
+     * <ul>
+     *   <li>{@code started}: the node has begun to join.
+     *   <li>{@code accepted}: neither the node nor a linked peer is refused.
+     *   <li>{@code seeds}: each seed has been looked up and dialled once.
+     *   <li>{@code seed-answer}: no seed {@linkplain #silentSeeds() times out}.
+     *   <li>{@code grace-period}: unreachable addresses have been retried for long enough.
+     *   <li>{@code stored-state}: the expected members that may have the stored state have answered.
+     *   <li>{@code data}: the data of the sources, the peers that the node syncs from, has arrived.
+     *   <li>{@code lost-source}: the data of the sources whose links have closed has arrived.
+     *   <li>{@code complete-source}: no source lacks data itself.
+     *   <li>{@code members}: the node knows the members and stores that its source knows.
+     *   <li>{@code vote}: the node counts towards majorities.
+     * </ul>
+     *
+     * @return names from this list, to which later releases may add; empty once the sync is complete
      */
     public List<String> unmetConditions() {
         return unmetConditions;
