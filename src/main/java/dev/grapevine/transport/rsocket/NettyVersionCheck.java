@@ -10,6 +10,8 @@ import java.util.List;
 /**
  * Reports a Netty that is too old for {@link RSocketTransport}, which would otherwise fail with a linkage error on
  * bind.
+ *
+ * @hidden
  */
 public final class NettyVersionCheck {
 
