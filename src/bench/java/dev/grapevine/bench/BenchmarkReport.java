@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.xml.parsers.ParserConfigurationException;
 import org.jspecify.annotations.NullMarked;
 
@@ -24,7 +25,7 @@ public final class BenchmarkReport {
     private static final Path PAGES = Path.of("docs/benchmarks");
     private static final String GRAPEVINE = "Grapevine";
     private static final String SINGLE = "Grapevine (single calls)";
-    private static final String RELEASE = "0.5.0";
+    private static final String SEQUENTIAL = "Grapevine (sequential calls)";
     private static final String SMALL = "thousand msg/s of 100 B";
     private static final String LARGE = "thousand msg/s of 1024 B";
     private static final String P50 = "p50 µs at 200 msg/s";
@@ -67,8 +68,7 @@ public final class BenchmarkReport {
         /** Grapevine's speed over the peer's in each round; the ratio of two times is therefore inverted. */
         Samples ratio(String peer) {
             List<Double> own = run.rounds(figure, system).values();
-            List<Double> other =
-                    run.rounds(figure, peer.equals(RELEASE) ? baseline() : peer).values();
+            List<Double> other = run.rounds(figure, peer).values();
             if (own.size() != other.size()) {
                 throw new IllegalArgumentException(peer + " and " + system + " differ in their rounds of " + figure);
             }
@@ -80,10 +80,6 @@ public final class BenchmarkReport {
             return ratios;
         }
 
-        private String baseline() {
-            return run.systems(figure).contains("Baseline") ? "Baseline" : system + " baseline";
-        }
-
         String cell(String peer) {
             Samples ratio = ratio(peer);
             return (ratio.median() < PARITY ? "**%s**" : "%s").formatted(range(ratio, 2));
@@ -92,13 +88,17 @@ public final class BenchmarkReport {
 
     private static List<Comparison> messages(Recording run, String arrangement, String... systems) {
         List<String> peers = List.of(systems);
-        return List.of(
+        Stream<Comparison> all = Stream.of(
                 new Comparison("`publish`, 100 B", run, arrangement + SMALL, SINGLE, peers),
+                new Comparison("`publish` in `concatMap`, 100 B", run, arrangement + SMALL, SEQUENTIAL, peers),
                 new Comparison("`publishAll`, 100 B", run, arrangement + SMALL, GRAPEVINE, peers),
                 new Comparison("`publish`, 1 KiB", run, arrangement + LARGE, SINGLE, peers),
+                new Comparison("`publish` in `concatMap`, 1 KiB", run, arrangement + LARGE, SEQUENTIAL, peers),
                 new Comparison("`publishAll`, 1 KiB", run, arrangement + LARGE, GRAPEVINE, peers),
                 new Comparison("median latency", run, arrangement + P50, SINGLE, peers),
                 new Comparison("p99 latency", run, arrangement + P99, SINGLE, peers));
+        return all.filter(each -> !each.system().equals(SEQUENTIAL) || arrangement.startsWith("3p"))
+                .toList();
     }
 
     private static List<Comparison> writes(Recording run, String... peers) {
@@ -108,15 +108,15 @@ public final class BenchmarkReport {
     }
 
     private void summary() throws IOException, ParserConfigurationException {
-        List<String> nats = List.of("NATS", RELEASE);
-        List<Comparison> ofThree = messages(three, "3p: ", "NATS", "Redis", "RabbitMQ", "JGroups", RELEASE);
+        List<String> nats = List.of("NATS");
+        List<Comparison> ofThree = messages(three, "3p: ", "NATS", "Redis", "RabbitMQ", "JGroups");
         List<Comparison> ofEight = messages(eight, "8p: ", "NATS", "Redis");
-        List<Comparison> ofMaps = writes(maps, "JGroups", "Infinispan", RELEASE);
+        List<Comparison> ofMaps = writes(maps, "JGroups", "Infinispan");
         List<Comparison> ofCalls = List.of(
                 new Comparison("`request`, 256 in flight", calls, REQUESTS, GRAPEVINE, nats),
                 new Comparison("`request`, median latency", calls, "p50 µs", GRAPEVINE, nats),
                 new Comparison("`request`, p99 latency", calls, "p99 µs", GRAPEVINE, nats),
-                new Comparison("`sendAll`", calls, JOBS, GRAPEVINE, List.of("Redis Streams", "RabbitMQ", RELEASE)));
+                new Comparison("`sendAll`", calls, JOBS, GRAPEVINE, List.of("Redis Streams", "RabbitMQ")));
         replace(SUMMARY, "three", byPeer("Three processes", ofThree));
         replace(SUMMARY, "eight", byPeer("Eight processes", ofEight));
         replace(SUMMARY, "maps", byPeer("10,000 writes", ofMaps));
@@ -142,7 +142,6 @@ public final class BenchmarkReport {
     private static void addFastest(RangePlot plot, String prefix, List<Comparison> comparisons) {
         for (Comparison each : comparisons) {
             String peer = each.peers().stream()
-                    .filter(name -> !name.equals(RELEASE))
                     .min(Comparator.comparingDouble(name -> each.ratio(name).median()))
                     .orElseThrow();
             Samples ratio = each.ratio(peer);
@@ -181,7 +180,8 @@ public final class BenchmarkReport {
     private String name(Recording run, String system) {
         return switch (system) {
             case GRAPEVINE -> run.equals(three) || run.equals(eight) ? "Grapevine publishAll" : system;
-            case SINGLE -> "Grapevine publish";
+            case SINGLE -> "Grapevine publish, flatMap";
+            case SEQUENTIAL -> "Grapevine publish, concatMap";
             default -> system;
         };
     }
