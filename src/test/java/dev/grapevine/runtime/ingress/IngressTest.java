@@ -714,6 +714,29 @@ class IngressTest {
     }
 
     @Test
+    void aProducerReturnsToTheFastPathOnceItsWaitingCallsArePublished() {
+        ByHand node = new ByHand();
+        List<String> messages =
+                IntStream.range(0, 3 * (4096 + 256)).mapToObj(String::valueOf).toList();
+        AtomicInteger waited = new AtomicInteger();
+
+        CompletableFuture<Void> all = Flux.fromIterable(messages)
+                .flatMap(message -> {
+                    CompletableFuture<Void> call =
+                            node.publish(Bytes.utf8(message)).toFuture();
+                    waited.addAndGet(call.isDone() ? 0 : 1);
+                    return Mono.fromFuture(call);
+                })
+                .then()
+                .toFuture();
+        node.run();
+
+        assertThat(all).isCompleted();
+        assertThat(waited).as("one round of flatMap's concurrency per overflow").hasValue(3 * 256);
+        assertThat(node.published()).isEqualTo(messages);
+    }
+
+    @Test
     void theFastPathNarrowsWhenASubscriberLimitsTheCredit() {
         ByHand node = new ByHand();
         node.credit = Demand.MIN_WINDOW;
@@ -841,7 +864,7 @@ class IngressTest {
 
     @Test
     void aPlaceIsGivenBackWhateverTheNodesThreadThrows() {
-        ByHand node = new ByHand();
+        ByHand node = new ByHand(Demand.MIN_WINDOW);
         node.afterTask.set(() -> {
             node.tasks.clear();
             throw new IllegalArgumentException("a hook of the scheduler");
