@@ -62,6 +62,11 @@ public final class AdmissionController {
          */
         boolean isThere(Priority priority, boolean isLarge);
 
+        /** Returns whether the outboxes of normal messages are nearly empty, so that they can take a burst. */
+        default boolean isForBurst() {
+            return true;
+        }
+
         /** See {@link dev.grapevine.protocol.step.PublishCapacity#awaitsOnlyReceiver}. */
         default boolean awaitsOnlyReceiver(PublishFlow flow) {
             return false;
@@ -128,6 +133,7 @@ public final class AdmissionController {
     private @Nullable PublishCompleter completer;
     private volatile boolean criticalBlocked;
     private volatile boolean normalBlocked;
+    private volatile boolean hasRoomForBurst;
     private volatile long bufferedBytes;
     private volatile long throttledBytes;
     private long tickets;
@@ -191,9 +197,9 @@ public final class AdmissionController {
         return !(priority == Priority.CRITICAL ? criticalBlocked : normalBlocked) && openStreams.containsKey(stream);
     }
 
-    /** Returns whether a stream had {@link PublishQueue#AMPLE_CREDIT} after its last publication. Thread-safe. */
-    boolean hasAmpleCredit(String stream) {
-        return openStreams.getOrDefault(stream, false);
+    /** Returns whether, at the last check, the outboxes and the stream's credit could take a burst. Thread-safe. */
+    boolean allowsBurst(String stream, Priority priority) {
+        return priority == Priority.NORMAL && hasRoomForBurst && openStreams.getOrDefault(stream, false);
     }
 
     /** Returns whether a source may buffer just one payload. Throttled ones never limit the others. Thread-safe. */
@@ -503,6 +509,7 @@ public final class AdmissionController {
             criticalBlocked = blocked;
         } else {
             normalBlocked = blocked;
+            hasRoomForBurst = room.isForBurst();
         }
     }
 

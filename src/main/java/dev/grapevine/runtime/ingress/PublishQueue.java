@@ -32,21 +32,21 @@ import reactor.core.publisher.Mono;
  *
  * <p>An accepted message is lost only if the node's pipeline fails. It is queued on the event loop ahead of any later
  * request, and no message is accepted that might have to wait, would overtake a waiting call, or arrives once the node
- * is stopping. Accepted messages are bounded, and an outbox can exceed its high-water mark by that bound.
+ * is stopping. Accepted messages are bounded, and an outbox can exceed its high-water mark by about one batch.
  */
 final class PublishQueue {
 
     /** The maximum number of accepted messages that have not reached the core. It covers the event loop's wake-up. */
-    static final int MAX_ACCEPTED = 4096;
+    private static final int MAX_ACCEPTED = 4096;
 
-    /** Their maximum size: what admission control passes to the core in one turn of the event loop. */
-    static final int MAX_ACCEPTED_BYTES = AdmissionController.BATCHES_PER_TURN * Waiter.BATCH_BYTES;
+    /** Their maximum size. More would fill an empty outbox for so long that a thin link would count as paused. */
+    private static final int MAX_ACCEPTED_BYTES = 8 * Waiter.BATCH_BYTES;
 
     /** The credit that covers all accepted messages, with or without headers. */
     static final long AMPLE_CREDIT = MAX_ACCEPTED_BYTES + MAX_ACCEPTED * 2L * DisseminationFrame.MESSAGE_OVERHEAD;
 
-    /** The bound for a stream with less credit. A slow subscriber receives at most these, or one batch, beyond it. */
-    static final int MAX_ACCEPTED_BEYOND_CREDIT = 64;
+    /** The bound for critical messages, and while a slow subscriber or link applies backpressure. They fit one batch. */
+    private static final int MAX_ACCEPTED_WITHOUT_BURST = 64;
 
     private static final Logger log = LoggerFactory.getLogger(PublishQueue.class);
 
@@ -79,7 +79,7 @@ final class PublishQueue {
                 || largeBlockers(flow).get() > 0
                 || !admission.isClear(flow.stream(), priority)
                 || admission.isThrottled(flow)
-                || !tryAcquire(flow.stream(), HeaderedBytes.size(payload))) {
+                || !tryAcquire(flow.stream(), priority, HeaderedBytes.size(payload))) {
             return false;
         }
         PublishCall call = new PublishCall(flow, priority, payload, null);
@@ -89,10 +89,10 @@ final class PublishQueue {
         return !((stopping.get() || !isQueued) && withdraw(call));
     }
 
-    private boolean tryAcquire(String stream, int size) {
-        return admission.hasAmpleCredit(stream)
+    private boolean tryAcquire(String stream, Priority priority, int size) {
+        return admission.allowsBurst(stream, priority)
                 ? accepted.tryAcquire(size) == null
-                : accepted.tryAcquireWithin(size, MAX_ACCEPTED_BEYOND_CREDIT, Waiter.BATCH_BYTES);
+                : accepted.tryAcquireWithin(size, MAX_ACCEPTED_WITHOUT_BURST, Waiter.BATCH_BYTES);
     }
 
     /**

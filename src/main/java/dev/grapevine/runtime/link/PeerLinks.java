@@ -374,6 +374,16 @@ public final class PeerLinks implements AdmissionController.Room {
         return true;
     }
 
+    @Override
+    public boolean isForBurst() {
+        for (PeerLink peer : links.values()) {
+            if (!peer.isSkipped && !peer.outbox(Lane.DATA).isNearlyEmpty()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** Returns whether publishers wait for an outbox or skip one, so that the core needs the {@link #loads}. */
     public boolean isLoaded() {
         mayBeLoaded = mayBeLoaded && links.values().stream().anyMatch(peer -> peer.isSkipped || peer.isFull());

@@ -529,6 +529,7 @@ class IngressTest {
 
         private final AdmissionController controller;
         private boolean roomForLarge = true;
+        private boolean roomForBurst = true;
         private long credit;
 
         ByHand() {
@@ -555,6 +556,11 @@ class IngressTest {
                         @Override
                         public long credit(PublishFlow flow) {
                             return credit;
+                        }
+
+                        @Override
+                        public boolean isForBurst() {
+                            return roomForBurst;
                         }
                     },
                     eventLoop);
@@ -734,6 +740,19 @@ class IngressTest {
         assertThat(all).isCompleted();
         assertThat(waited).as("one round of flatMap's concurrency per overflow").hasValue(3 * 256);
         assertThat(node.published()).isEqualTo(messages);
+    }
+
+    @Test
+    void theFastPathNarrowsWhileAnOutboxHasABacklog() {
+        ByHand node = new ByHand();
+        node.roomForBurst = false;
+        node.submissions.publish("another", Priority.NORMAL, PAYLOAD, false).subscribe();
+        node.run();
+        assertThat(node.acceptedUntilOneWaits(PAYLOAD)).isEqualTo(64);
+
+        node.roomForBurst = true;
+        node.run();
+        assertThat(node.acceptedUntilOneWaits(PAYLOAD)).isEqualTo(4096);
     }
 
     @Test

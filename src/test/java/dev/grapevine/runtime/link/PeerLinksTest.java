@@ -335,6 +335,26 @@ class PeerLinksTest {
     }
 
     @Test
+    void aBacklogLeavesNoRoomForABurstUnlessItsPeerIsSkipped() {
+        TestLink stalled = new TestLink(true) {
+            @Override
+            public Mono<Void> send(Lane lane, Flux<List<Frame>> batches) {
+                return Mono.never();
+            }
+        };
+        links.session(stalled, null).subscribe();
+        links.send(PEER.origin(), Lane.DATA, payload(100 << 10));
+        assertThat(links.isForBurst()).isTrue();
+
+        links.send(PEER.origin(), Lane.DATA, payload(30 << 10));
+        assertThat(links.isForBurst()).isFalse();
+        assertThat(links.isThere(Priority.NORMAL, false)).isTrue();
+
+        links.changed(new Effect.LinkChanged(PEER.origin(), LinkState.LAGGING, true));
+        assertThat(links.isForBurst()).isTrue();
+    }
+
+    @Test
     void toAPeerThatLagsNoPayloadsAreQueuedButDigestsAndItsRepairsAre() {
         links.session(
                         new TestLink(true) {
