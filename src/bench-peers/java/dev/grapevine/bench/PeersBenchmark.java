@@ -8,7 +8,7 @@ import java.util.Map;
  *
  * <p>The manual's tables use {@code --kinds 'Grapevine,Grapevine (single calls),Grapevine (sequential calls),JGroups,Redis,NATS,RabbitMQ'
  * --arrangements 3p --rates 200 --warmups 28 --rounds 5} and {@code --kinds 'Grapevine,Grapevine (single calls),Redis,NATS'
- * --arrangements 8p --rates 200 --rounds 5 --minutes 18}. The comparison of libraries in one process uses {@code --arrangements 3,8
+ * --arrangements 8p --rates 200 --warmups 48 --rounds 5 --minutes 16}. The comparison of libraries in one process uses {@code --arrangements 3,8
  * --rounds 7}.
  *
  * <p>The measured versions are JGroups 5.5.2, Redis 8.8, NATS 2.9, RabbitMQ 4.2, Hazelcast 5.7.0, Pekko 1.4.0 and
