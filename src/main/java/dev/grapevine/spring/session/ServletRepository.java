@@ -3,9 +3,15 @@ package dev.grapevine.spring.session;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.session.FindByIndexNameSessionRepository;
 import org.springframework.session.Session;
+import reactor.core.Exceptions;
+import reactor.core.publisher.Mono;
 
 /** The session repository of servlet applications. */
 class ServletRepository implements FindByIndexNameSessionRepository<Session> {
@@ -28,21 +34,41 @@ class ServletRepository implements FindByIndexNameSessionRepository<Session> {
 
     @Override
     public void save(Session session) {
-        store.save(session).block(LIMIT);
+        await(store.save(session));
     }
 
     @Override
     public @Nullable Session findById(String id) {
-        return store.find(id).block(LIMIT);
+        return await(store.find(id));
     }
 
     @Override
     public void deleteById(String id) {
-        store.delete(id).block(LIMIT);
+        await(store.delete(id));
     }
 
     @Override
     public Map<String, Session> findByIndexNameAndIndexValue(String indexName, String indexValue) {
-        return Objects.requireNonNull(store.findByIndex(indexName, indexValue).block(LIMIT));
+        return Objects.requireNonNull(await(store.findByIndex(indexName, indexValue)));
+    }
+
+    /**
+     * Unlike {@code block()}, also waits on Reactor's non-blocking threads, on which an emitter may commit its response.
+     * The store never needs those threads, so this cannot deadlock.
+     */
+    private static <T> @Nullable T await(Mono<T> call) {
+        CompletableFuture<T> result = call.toFuture();
+        try {
+            return result.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
+        } catch (ExecutionException failure) {
+            throw Exceptions.propagate(Objects.requireNonNull(failure.getCause()));
+        } catch (TimeoutException late) {
+            throw new SessionUnavailableException("Sessions are unavailable: no answer in " + LIMIT.toSeconds() + " s");
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw Exceptions.propagate(interrupted);
+        } finally {
+            result.cancel(false);
+        }
     }
 }
