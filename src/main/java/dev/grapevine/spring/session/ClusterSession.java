@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.session.FindByIndexNameSessionRepository;
+import org.springframework.session.IndexResolver;
 import org.springframework.session.PrincipalNameIndexResolver;
 import org.springframework.session.ReactiveFindByIndexNameSessionRepository;
 import org.springframework.session.Session;
@@ -37,8 +38,20 @@ final class ClusterSession implements Session {
 
     private static final String SECURITY_CONTEXT = "SPRING_SECURITY_CONTEXT";
 
-    /** What all sessions of an application share. */
-    record Context(Codec<Object> codec, SessionEvents events, LongSupplier clock) {}
+    /** Spring reads a negative timeout as none. A stored zero means the same, but setting zero ends a session. */
+    private static final long NO_TIMEOUT = -1_000;
+
+    /**
+     * What all sessions of an application share.
+     *
+     * @param storedIds maps a changed id, for as long as a request holds it, to the id that the request loaded
+     */
+    record Context(
+            Codec<Object> codec,
+            IndexResolver<Session> indexes,
+            Map<String, String> storedIds,
+            SessionEvents events,
+            LongSupplier clock) {}
 
     /**
      * An attribute in use.
@@ -58,6 +71,8 @@ final class ClusterSession implements Session {
     private String id;
     private long accessed;
     private long timeout;
+    private boolean isTimeoutZero;
+    private boolean isDeleted;
 
     ClusterSession(Context context, StoredSession base, int logouts) {
         this.context = context;
@@ -73,7 +88,7 @@ final class ClusterSession implements Session {
         ClusterSession session = new ClusterSession(context, empty, 0);
         session.isNew = true;
         session.accessed = empty.created();
-        session.setMaxInactiveInterval(timeout);
+        session.timeout = TimeUnit.MILLISECONDS.convert(timeout);
         return session;
     }
 
@@ -85,6 +100,7 @@ final class ClusterSession implements Session {
     @Override
     public synchronized String changeSessionId() {
         id = SessionIds.change(id);
+        context.storedIds.put(id, base.id());
         return id;
     }
 
@@ -153,24 +169,36 @@ final class ClusterSession implements Session {
     @Override
     public synchronized void setMaxInactiveInterval(Duration interval) {
         timeout = TimeUnit.MILLISECONDS.convert(interval);
+        isTimeoutZero = interval.isZero();
     }
 
     @Override
     public synchronized Duration getMaxInactiveInterval() {
-        return Duration.ofMillis(timeout);
+        return Duration.ofMillis(timeout == 0 && !isTimeoutZero ? NO_TIMEOUT : timeout);
     }
 
+    /** A timeout of zero counts only once it is saved, because WebFlux does not save an expired session. */
     @Override
     public synchronized boolean isExpired() {
-        return context.clock.getAsLong() >= StoredSession.expiry(accessed, timeout);
+        return isDeleted || context.clock.getAsLong() >= StoredSession.expiry(accessed, timeout);
+    }
+
+    /** Returns whether the application has ended this session: by a timeout of zero, or an access time before its timeout. */
+    synchronized boolean isEnded() {
+        boolean isBackdated = accessed < Math.max(base.created(), base.accessed());
+        return isTimeoutZero || (isBackdated && timeout > 0 && context.clock.getAsLong() - accessed >= timeout);
+    }
+
+    synchronized void deleted() {
+        isDeleted = true;
     }
 
     /**
-     * Returns what must be saved, or null if nothing must.
+     * Returns what has changed since the session was loaded or last saved.
      *
      * @throws IllegalArgumentException if an attribute cannot be stored
      */
-    synchronized @Nullable SessionChange change() {
+    synchronized SessionChange change() {
         Map<String, @Nullable Bytes> fields = new HashMap<>();
         attributes.forEach((name, attribute) -> collect(name, attribute, fields));
         if (fields.containsKey(ATTRIBUTE_PREFIX + SECURITY_CONTEXT)
@@ -180,8 +208,7 @@ final class ClusterSession implements Session {
         if (isNew || timeout != base.timeout()) {
             fields.put(StoredSession.TIMEOUT, Bytes.utf8(Long.toString(timeout)));
         }
-        SessionChange change = new SessionChange(base, isNew, logouts, id, accessed, fields);
-        return change.changesOnlyAccessTime() && accessed - base.accessed() <= base.accessInterval() ? null : change;
+        return new SessionChange(base, isNew, logouts, id, accessed, fields);
     }
 
     private void collect(String name, Attribute attribute, Map<String, @Nullable Bytes> fields) {
@@ -202,7 +229,13 @@ final class ClusterSession implements Session {
     }
 
     private @Nullable Bytes principal() {
-        String name = getAttribute(ReactiveFindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME);
+        Map<String, String> resolved = context.indexes.resolveIndexesFor(this);
+        String name = PRINCIPAL_INDEXES.stream()
+                .map(resolved::get)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
+        name = name != null ? name : getAttribute(ReactiveFindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME);
         name = name != null ? name : new PrincipalNameIndexResolver<>().resolveIndexValueFor(this);
         return name == null ? null : Bytes.utf8(name);
     }

@@ -11,9 +11,11 @@ import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.UnquotingBindHandler;
 import jakarta.servlet.DispatcherType;
 import jakarta.servlet.Filter;
+import jakarta.servlet.http.HttpSessionListener;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -35,9 +37,13 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.Ordered;
 import org.springframework.core.env.Environment;
+import org.springframework.session.IndexResolver;
 import org.springframework.session.MapSession;
+import org.springframework.session.Session;
 import org.springframework.session.config.annotation.web.http.EnableSpringHttpSession;
 import org.springframework.session.config.annotation.web.server.EnableSpringWebSession;
+import org.springframework.session.web.http.CookieSerializer;
+import org.springframework.session.web.http.HttpSessionIdResolver;
 import org.springframework.util.unit.DataSize;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -63,6 +69,7 @@ class GrapevineSessionAutoConfiguration {
             GrapevineSessionProperties properties,
             GrapevineProperties cluster,
             @Qualifier("grapevineSessionCodec") ObjectProvider<Codec<Object>> codec,
+            ObjectProvider<IndexResolver<Session>> indexes,
             @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> scheduler,
             DaemonPools pools,
             ApplicationContext context) {
@@ -77,6 +84,7 @@ class GrapevineSessionAutoConfiguration {
                 node.grapevine(),
                 codec.getIfAvailable(
                         () -> new AttributeSerializer(properties.allowedClasses(), packages, context.getClassLoader())),
+                indexes.getIfUnique(() -> session -> Map.of()),
                 properties.maxSize() != null
                         ? properties.maxSize().toBytes()
                         : stateBudget(context.getEnvironment()) / 3,
@@ -108,12 +116,22 @@ class GrapevineSessionAutoConfiguration {
             SessionStore store,
             GrapevineSessionProperties sessions,
             GrapevineProperties properties,
-            BeanFactory beans) {
+            @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> scheduler,
+            DaemonPools pools,
+            ApplicationContext beans) {
+        Scheduler timer = scheduler.getIfAvailable(() -> pools.scheduler("grapevine-sessions-", 1));
+        SessionEventPublisher events =
+                new SessionEventPublisher(beans, store, pools.scheduler("grapevine-session-events-", 1));
         Mono<Void> start = Mono.fromRunnable(() -> {
             if (!sessions.trustedNetwork() && !beans.containsBean("grapevineSimulatedNode")) {
                 NetworkCheck.verify(node, properties);
             }
-            store.start();
+            boolean isServlet = beans.containsBean("grapevineSessionUnavailableFilter");
+            if (SessionEventPublisher.hasListener(beans) || (isServlet && Mvc.hasListener(beans))) {
+                store.start(events, timer);
+            } else {
+                store.start();
+            }
         });
         return GrapevineLifecycle.companion("sessions", start, Mono.empty());
     }
@@ -133,6 +151,16 @@ class GrapevineSessionAutoConfiguration {
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     @EnableSpringHttpSession
     static class Mvc {
+
+        static boolean hasListener(ApplicationContext beans) {
+            return beans.getBeanNamesForType(HttpSessionListener.class).length > 0;
+        }
+
+        @Bean
+        static StaleIdGuard grapevineStaleIdGuard(
+                ObjectProvider<HttpSessionIdResolver> resolvers, ObjectProvider<CookieSerializer> cookies) {
+            return new StaleIdGuard(resolvers, cookies);
+        }
 
         @Bean
         ServletRepository grapevineSessionRepository(SessionStore store, SessionTimeout timeout) {

@@ -14,7 +14,8 @@ final class SessionEvents {
         FULL,
         OVERSIZED,
         UNDECODABLE,
-        EVICTED
+        EVICTED,
+        UNPUBLISHED
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(SessionEvents.class);

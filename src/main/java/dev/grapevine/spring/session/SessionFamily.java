@@ -31,7 +31,7 @@ record SessionFamily(int logouts, int generation, List<StoredSession> sessions, 
     private static final long MAX_TOMBSTONE_LIFETIME = 86_400_000;
 
     /** The heap of an entry beyond its content, in the map and in the {@link SessionIndex}. */
-    private static final int ENTRY_BYTES = 480;
+    static final int ENTRY_BYTES = 480;
 
     private static final Comparator<SessionFamily> AGE = Comparator.comparing(SessionFamily::isDeleted)
             .thenComparingInt(SessionFamily::logouts)

@@ -2,6 +2,7 @@ package dev.grapevine.spring.session;
 
 import java.security.SecureRandom;
 import java.util.Base64;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates session ids, which are as long as a UUID. The first part is the key of the {@link SessionFamily}, and grants
@@ -23,8 +24,10 @@ final class SessionIds {
         return key(id) + random(SECRET_LENGTH);
     }
 
-    static boolean isWellFormed(String id) {
-        return id.length() == KEY_LENGTH + SECRET_LENGTH && id.chars().allMatch(c -> c > ' ' && c <= '~');
+    static boolean isWellFormed(@Nullable String id) {
+        return id != null
+                && id.length() == KEY_LENGTH + SECRET_LENGTH
+                && id.chars().allMatch(c -> c > ' ' && c <= '~');
     }
 
     static String key(String id) {

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -15,13 +16,14 @@ final class SessionIndex {
 
     private record Entry(String key, long weight, long accessed, boolean isAnonymous, List<String> principals) {}
 
-    private record Login(String principal, String key) {}
+    private record Login(String principal, long accessed, String key) {}
 
     private final Map<String, Entry> entries = new HashMap<>();
     private final NavigableSet<Entry> anonymous =
             new TreeSet<>(Comparator.comparingLong(Entry::accessed).thenComparing(Entry::key));
-    private final NavigableSet<Login> logins =
-            new TreeSet<>(Comparator.comparing(Login::principal).thenComparing(Login::key));
+    private final NavigableSet<Login> logins = new TreeSet<>(Comparator.comparing(Login::principal)
+            .thenComparingLong(Login::accessed)
+            .thenComparing(Login::key));
     private long bytes;
     private long anonymousBytes;
 
@@ -35,7 +37,7 @@ final class SessionIndex {
         Entry entry = new Entry(key, family.weight(), family.accessed(), family.isAnonymous(), family.principals());
         entries.put(key, entry);
         bytes += entry.weight;
-        entry.principals.forEach(principal -> logins.add(new Login(principal, key)));
+        entry.principals.forEach(principal -> logins.add(new Login(principal, entry.accessed, key)));
         if (entry.isAnonymous) {
             anonymous.add(entry);
             anonymousBytes += entry.weight;
@@ -46,7 +48,7 @@ final class SessionIndex {
         Entry entry = entries.remove(key);
         if (entry != null) {
             bytes -= entry.weight;
-            entry.principals.forEach(principal -> logins.remove(new Login(principal, key)));
+            entry.principals.forEach(principal -> logins.remove(new Login(principal, entry.accessed, key)));
             anonymousBytes -= anonymous.remove(entry) ? entry.weight : 0;
         }
     }
@@ -63,9 +65,17 @@ final class SessionIndex {
     }
 
     synchronized List<String> keysOf(String principal) {
-        return logins.subSet(new Login(principal, ""), new Login(principal + '\0', "")).stream()
-                .map(Login::key)
-                .toList();
+        return loginsOf(principal).stream().map(Login::key).toList();
+    }
+
+    /** Returns whether the principal's latest stored access is to a session under another key. */
+    synchronized boolean hasLaterLogin(String principal, String key) {
+        SortedSet<Login> own = loginsOf(principal);
+        return !own.isEmpty() && !own.last().key.equals(key);
+    }
+
+    private SortedSet<Login> loginsOf(String principal) {
+        return logins.subSet(new Login(principal, Long.MIN_VALUE, ""), new Login(principal + '\0', Long.MIN_VALUE, ""));
     }
 
     synchronized long bytes() {

@@ -23,7 +23,7 @@ record SessionMeters(SessionStore store) implements MeterBinder {
         for (Event event : Event.values()) {
             FunctionCounter.builder("grapevine.sessions.events", store.events(), events -> events.count(event))
                     .tag("event", event.name().toLowerCase(Locale.ROOT))
-                    .description("Refused, undecodable and evicted HTTP sessions")
+                    .description("Refused, undecodable and evicted HTTP sessions, and dropped session events")
                     .register(registry);
         }
     }

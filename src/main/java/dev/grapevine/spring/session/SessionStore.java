@@ -13,16 +13,23 @@ import dev.grapevine.replicated.StateFullException;
 import dev.grapevine.replicated.UnreadableEntryException;
 import dev.grapevine.spring.session.SessionEvents.Event;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.WeakHashMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.session.IndexResolver;
 import org.springframework.session.Session;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Scheduler;
 
 /** Loads, saves and deletes sessions in a replicated map, within a byte limit. Both repositories delegate to it. */
 final class SessionStore {
@@ -31,6 +38,11 @@ final class SessionStore {
 
     /** The rest of the limit is reserved for existing logins, whose logout may first need a CSRF token. */
     private static final double NEW_SESSION_SHARE = 0.9;
+
+    /** How exactly the stored access times order a principal's sessions, for {@code maximumSessions}. */
+    private static final long LOGIN_ORDER_MILLIS = 2_000;
+
+    private static final Duration EXPIRY_INTERVAL = Duration.ofSeconds(1);
 
     /** Ends an update without a write. */
     private static final class NoWriteException extends RuntimeException {
@@ -51,12 +63,20 @@ final class SessionStore {
     private final LongSupplier clock;
     private final long maxBytes;
     private volatile Sinks.Empty<Void> indexed = Sinks.empty();
+    private volatile @Nullable SessionTracker tracker;
 
     /**
+     * @param indexes may name a session's principal, in place of Spring Session's default
      * @param minMembers how many members must be reachable to read a session
      * @param clock supplies the wall time in milliseconds
      */
-    SessionStore(Grapevine node, Codec<Object> attributes, long maxBytes, int minMembers, LongSupplier clock) {
+    SessionStore(
+            Grapevine node,
+            Codec<Object> attributes,
+            IndexResolver<Session> indexes,
+            long maxBytes,
+            int minMembers,
+            LongSupplier clock) {
         MapOptions<SessionFamily> options = MapOptions.<SessionFamily>defaults()
                 .withConflicts(Conflicts.merged(SessionFamily::merge))
                 .withTimeToLive(Duration.ofMinutes(30)); // every write brings its own
@@ -64,23 +84,50 @@ final class SessionStore {
         this.visible = local.withReadYourWrites();
         this.lease = new ReadLease(node, local, minMembers, clock);
         this.events = new SessionEvents(clock);
-        this.context = new ClusterSession.Context(attributes, events, clock);
+        this.context = new ClusterSession.Context(
+                attributes, indexes, Collections.synchronizedMap(new WeakHashMap<>()), events, clock);
         this.clock = clock;
         this.maxBytes = maxBytes;
     }
 
     /** Follows the map's changes until the node stops. */
     void start() {
+        watch(Disposables.single());
+    }
+
+    /** Also reports each session that is created or ends from now on. The listener must not block. */
+    void start(Consumer<SessionTracker.Transition> listener, Scheduler timer) {
+        SessionTracker started = new SessionTracker(listener, clock);
+        tracker = started;
+        watch(Flux.interval(EXPIRY_INTERVAL, timer)
+                .onBackpressureDrop()
+                .filter(tick -> started.hasDue())
+                .concatMap(tick -> expire(started), 0)
+                .subscribe());
+    }
+
+    /** Catches up first, because another member may have served a request of a session that looks idle here. */
+    private Mono<Void> expire(SessionTracker tracker) {
+        long now = clock.getAsLong();
+        return lease.renew()
+                .doOnSuccess(current -> tracker.advanceTo(now).forEach(this::refresh))
+                .onErrorComplete();
+    }
+
+    private void watch(Disposable expiryTimer) {
         Sinks.Empty<Void> snapshot = Sinks.empty();
         indexed = snapshot;
         index.clear();
-        local.watch().doFinally(end -> snapshot.tryEmitEmpty()).subscribe(event -> {
-            if (event instanceof MapEvent.Changed<String, SessionFamily> changed) {
-                onChange(changed.change());
-            } else {
-                snapshot.tryEmitEmpty();
-            }
-        });
+        local.watch()
+                .doFinally(end -> snapshot.tryEmitEmpty())
+                .doFinally(end -> expiryTimer.dispose())
+                .subscribe(event -> {
+                    if (event instanceof MapEvent.Changed<String, SessionFamily> changed) {
+                        onChange(changed.change());
+                    } else {
+                        snapshot.tryEmitEmpty();
+                    }
+                });
     }
 
     private void onChange(MapChange<String, SessionFamily> change) {
@@ -101,6 +148,10 @@ final class SessionStore {
         try {
             index.refresh(key, local::get);
             watchers.onChange(key);
+            SessionTracker current = tracker;
+            if (current != null) {
+                current.refresh(key, local::get);
+            }
         } catch (UnreadableEntryException reportedByTheMap) {
             // A request that needs this session gets 503.
         }
@@ -127,11 +178,15 @@ final class SessionStore {
         StoredSession stored = family == null ? null : family.find(id);
         return family == null || stored == null || stored.expiry() <= clock.getAsLong()
                 ? null
-                : new ClusterSession(context, stored, family.logouts());
+                : toSession(stored, family.logouts());
     }
 
-    Mono<Map<String, Session>> findByIndex(String indexName, String principal) {
-        if (!ClusterSession.PRINCIPAL_INDEXES.contains(indexName)) {
+    Session toSession(StoredSession stored, int logouts) {
+        return new ClusterSession(context, stored, logouts);
+    }
+
+    Mono<Map<String, Session>> findByIndex(@Nullable String indexName, @Nullable String principal) {
+        if (indexName == null || principal == null || !ClusterSession.PRINCIPAL_INDEXES.contains(indexName)) {
             return Mono.just(Map.of());
         }
         return orUnavailable(lease.renew()
@@ -149,8 +204,9 @@ final class SessionStore {
         if (!(session instanceof ClusterSession own)) {
             return Mono.error(new IllegalArgumentException("This repository did not create the " + session.getClass()));
         }
-        return Mono.fromSupplier(own::change)
-                .flatMap(change -> save(own, change))
+        return Mono.defer(() -> own.isEnded()
+                        ? delete(own.getId()).doOnSuccess(done -> own.deleted())
+                        : save(own, own.change()))
                 .doOnError(failure -> own.discardChanges());
     }
 
@@ -160,10 +216,12 @@ final class SessionStore {
                 family -> SessionFamily.apply(family, change, clock.getAsLong());
         if (change.changesOnlyAccessTime()) {
             // The next request tries again, so a failure need not fail this one.
-            return write(local, key, apply)
-                    .doOnNext(family -> session.saved(change))
-                    .onErrorComplete()
-                    .then();
+            return !needsAccessTime(key, change)
+                    ? Mono.empty()
+                    : write(local, key, apply)
+                            .doOnNext(family -> session.saved(change))
+                            .onErrorComplete()
+                            .then();
         }
         return orUnavailable(
                         write(change.isLogout() ? local : visible, key, family -> admit(family, apply.apply(family))))
@@ -171,6 +229,13 @@ final class SessionStore {
                 .switchIfEmpty(Mono.fromRunnable(session::discardChanges))
                 .doOnNext(family -> session.saved(change))
                 .flatMap(family -> change.isLogout() ? awaitAllMembers() : evict());
+    }
+
+    /** Most requests need no write: only those after a while, and those that change which login was used last. */
+    private boolean needsAccessTime(String key, SessionChange change) {
+        long lag = change.accessed() - change.base().accessed();
+        String principal = lag > LOGIN_ORDER_MILLIS ? change.base().principal() : null;
+        return lag > change.base().accessInterval() || (principal != null && index.hasLaterLogin(principal, key));
     }
 
     /** Refuses growth that evictions cannot make room for. A logout is never refused. */
@@ -210,16 +275,23 @@ final class SessionStore {
         return new IllegalArgumentException(message);
     }
 
-    /** Ends a session under all of its ids, also those that concurrent requests give it. */
+    /** Ends a session under all of its ids, also those that concurrent requests give it. Ignores an id that was replaced. */
     Mono<Void> delete(String id) {
         if (!SessionIds.isWellFormed(id)) {
             return Mono.empty();
         }
+        String storedId = context.storedIds().getOrDefault(id, id); // the caller may not have saved its id change
         Mono<SessionFamily> write = write(
                 local,
                 SessionIds.key(id),
-                family -> family == null || family.isDeleted() ? null : family.delete(clock.getAsLong()));
-        return orUnavailable(write.switchIfEmpty(lease.renew().then(write)).then(awaitAllMembers()));
+                family -> family == null || (family.find(id) == null && family.find(storedId) == null)
+                        ? null
+                        : family.delete(clock.getAsLong()));
+        // A stale replica could still hold an id that was replaced. If catching up fails, the logout comes first.
+        Mono<Void> current =
+                Mono.defer(() -> lease.isValid() ? Mono.empty() : lease.renew().onErrorComplete());
+        return orUnavailable(
+                current.then(write).switchIfEmpty(lease.renew().then(write)).then(awaitAllMembers()));
     }
 
     /** Returns a {@code Mono} that completes at a session's next logout, deletion or expiry, on whichever member. */

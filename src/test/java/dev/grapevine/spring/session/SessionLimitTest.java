@@ -44,6 +44,9 @@ class SessionLimitTest {
         assertThat(List.of(login, visits.get(280), visits.get(295)))
                 .map(id -> sessions.user(2, id))
                 .containsExactly("ann", "absent", "anonymous");
+        assertThat(sessions.events(2))
+                .contains("DELETED " + visits.get(280))
+                .doesNotContain("DELETED " + visits.get(295));
         assertThat(sessions.user(0, sessions.login(1, "bob"))).isEqualTo("bob");
         sessions.await(other.put("key", "x".repeat(200_000)));
     }

@@ -142,6 +142,45 @@ class SessionSimulationTest {
     }
 
     @Test
+    void aMemberThatWakesFromAPauseExpiresOnlyTheSessionsThatWereIdleElsewhere() {
+        seeds(seed -> {
+            SimulatedSessions sessions = seed % 2 == 0 ? SimulatedSessions.start(3, seed) : expectingThree(seed);
+            String busy = sessions.create(0, it -> it.setMaxInactiveInterval(Duration.ofSeconds(4)));
+            String idle = sessions.create(0, it -> it.setMaxInactiveInterval(Duration.ofSeconds(4)));
+            sessions.cluster.advance(Duration.ofMillis(100));
+            // The member's timer fires before the frames for it arrive.
+            Partition delay = sessions.cluster.partition(Set.of(0, 1), Set.of(2));
+            sessions.cluster.stall(2, Duration.ofSeconds(6));
+            sessions.cluster.scheduler(0).schedule(delay::heal, 6_020, TimeUnit.MILLISECONDS);
+
+            for (int request = 0; request < 20; request++) {
+                sessions.request(request % 2, busy, session -> {});
+                sessions.cluster.advance(Duration.ofSeconds(1));
+            }
+
+            for (int member = 0; member < 3; member++) {
+                assertThat(sessions.events(member))
+                        .containsExactly("CREATED " + busy, "CREATED " + idle, "EXPIRED " + idle);
+            }
+        });
+    }
+
+    @Test
+    void aMemberThatMissedALoginDoesNotEndItByDeletingTheFormerId() {
+        seeds(seed -> {
+            SimulatedSessions sessions = SimulatedSessions.start(3, seed);
+            String old = sessions.login(0, "ann");
+            Partition delay = sessions.cluster.partition(Set.of(0, 1), Set.of(2));
+            String next = sessions.request(0, old, SimulatedSessions.loginAs("bob"));
+            sessions.cluster.scheduler(2).schedule(delay::heal, 20, TimeUnit.MILLISECONDS);
+
+            sessions.await(sessions.store(2).delete(old));
+
+            assertThat(sessions.users(next, 0, 1, 2)).containsOnly("bob");
+        });
+    }
+
+    @Test
     void aWriteAndALogoutCompleteOnlyWhenADistantMemberShowsThem() {
         seeds(seed -> {
             SimulatedSessions sessions = SimulatedSessions.start(3, seed);

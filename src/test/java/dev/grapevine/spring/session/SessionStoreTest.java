@@ -13,7 +13,9 @@ import java.io.InvalidClassException;
 import java.io.ObjectInputStream;
 import java.io.Serializable;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -210,6 +212,103 @@ class SessionStoreTest {
         assertThat(sessions.users(id, 0, 1, 2)).containsOnly("absent");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void deletingAReplacedIdDoesNotEndTheNextLogin(boolean logsOutFirst) {
+        String old = sessions.login(0, "ann");
+        String current = !logsOutFirst
+                ? old
+                : sessions.request(0, old, session -> {
+                    session.removeAttribute(CONTEXT);
+                    session.changeSessionId();
+                });
+        String next = sessions.request(1, current, loginAs(logsOutFirst ? "bob" : "ann"));
+
+        sessions.await(sessions.store(2).delete(old));
+
+        assertThat(sessions.users(next, 0, 1, 2)).containsOnly(logsOutFirst ? "bob" : "ann");
+    }
+
+    @Test
+    void aTimeoutOfZeroEndsASessionWhenItIsSaved() {
+        String id = sessions.login(0, "ann");
+        Session session = sessions.load(1, id);
+        session.setMaxInactiveInterval(Duration.ZERO);
+        assertThat(session.isExpired())
+                .as("WebFlux saves only an unexpired session")
+                .isFalse();
+
+        sessions.save(1, session, it -> {});
+
+        assertThat(session.isExpired()).isTrue();
+        assertThat(sessions.users(id, 0, 1, 2)).containsOnly("absent");
+        assertThat(sessions.user(2, sessions.create(0, it -> it.setMaxInactiveInterval(Duration.ZERO))))
+                .isEqualTo("absent");
+    }
+
+    @Test
+    void aConfiguredTimeoutOfZeroMeansNoneEvenIfItIsCopiedToAnotherSession() {
+        String id = sessions.save(0, sessions.store(0).create(Duration.ZERO), session -> {});
+        Duration timeout = sessions.load(1, id).getMaxInactiveInterval();
+        String copy = sessions.create(1, session -> session.setMaxInactiveInterval(timeout)); // as migrateSession does
+
+        sessions.cluster.advance(Duration.ofMinutes(3));
+
+        assertThat(List.of(sessions.user(2, id), sessions.user(2, copy))).containsOnly("anonymous");
+    }
+
+    @Test
+    void anAccessTimeThatIsSetBackByTheTimeoutEndsTheSession() {
+        String id = sessions.login(0, "ann");
+
+        sessions.request(
+                1, id, it -> it.setLastAccessedTime(it.getLastAccessedTime().minusSeconds(1_790)));
+        assertThat(sessions.user(2, id)).isEqualTo("ann");
+        sessions.request(
+                1, id, it -> it.setLastAccessedTime(it.getLastAccessedTime().minusSeconds(1_800)));
+
+        assertThat(sessions.users(id, 0, 1, 2)).containsOnly("absent");
+    }
+
+    @Test
+    void aPrincipalsSessionsAreOrderedByTheirLastUse() {
+        List<String> ids = List.of(sessions.login(0, "ann"), sessions.login(1, "ann"), sessions.login(2, "ann"));
+
+        for (int used : List.of(0, 2, 2, 1, 0, 0, 2)) {
+            sessions.cluster.advance(Duration.ofSeconds(3));
+            sessions.request(used, ids.get(used), session -> {});
+
+            assertThat(byLastUse((used + 1) % 3, "ann")).endsWith(ids.get(used));
+        }
+        assertThat(byLastUse(0, "ann")).containsExactly(ids.get(1), ids.get(0), ids.get(2));
+    }
+
+    private List<String> byLastUse(int member, String user) {
+        return sessions.await(sessions.store(member).findByIndex(INDEX, user)).values().stream()
+                .sorted(Comparator.comparing(Session::getLastAccessedTime))
+                .map(Session::getId)
+                .toList();
+    }
+
+    @Test
+    void requestsToAPrincipalsLatestSessionWriteNoAccessTime() {
+        sessions.login(0, "ann");
+        sessions.cluster.advance(Duration.ofSeconds(1));
+        String id = sessions.login(0, "ann");
+        Instant stored = sessions.await(sessions.store(1).find(id)).getLastAccessedTime();
+
+        sessions.cluster.advance(Duration.ofSeconds(30));
+        sessions.request(1, id, session -> {});
+
+        assertThat(sessions.await(sessions.store(1).find(id)).getLastAccessedTime())
+                .isEqualTo(stored);
+    }
+
+    @Test
+    void aNullPrincipalHasNoSessions() {
+        assertThat(sessions.await(sessions.store(0).findByIndex(INDEX, null))).isEmpty();
+    }
+
     @Test
     void bothCookiesOfADoublySubmittedLoginWorkAndOneLogoutEndsBoth() {
         String anonymous = sessions.create(0, session -> session.setAttribute("cart", "apple"));
@@ -308,7 +407,7 @@ class SessionStoreTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {-1, 0, 3600, Long.MAX_VALUE})
+    @ValueSource(longs = {-1, 3600, Long.MAX_VALUE})
     void aLongerOrUnlimitedTimeoutAppliesToAnExistingSession(long seconds) {
         String id = sessions.create(0, session -> session.setMaxInactiveInterval(Duration.ofSeconds(1)));
         sessions.request(1, id, session -> session.setMaxInactiveInterval(Duration.ofSeconds(seconds)));

@@ -210,6 +210,11 @@ class SharedLoginsTest {
     }
 
     @Test
+    void theListenersOfSpringAndGrapevineDoNotTurnOnSessionEvents() {
+        assertThat(SessionEventPublisher.hasListener(instances.get(0))).isFalse();
+    }
+
+    @Test
     void noEndpointShowsAnId() {
         RoundRobinBrowser browser = loggedIn();
         List<String> keys = sessionsOf(instances.get(0), "ann").keySet().stream()

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.simulation.SimulatedClusterBuilder;
+import dev.grapevine.spring.session.SessionTracker.Transition;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -32,6 +34,7 @@ final class SimulatedSessions {
 
     final SimulatedCluster cluster;
     private final Map<Integer, SessionStore> stores = new HashMap<>();
+    private final Map<Integer, List<Transition>> transitions = new HashMap<>();
 
     SimulatedSessions(SimulatedClusterBuilder builder, int minMembers, long maxBytes) {
         cluster = builder.start();
@@ -40,8 +43,15 @@ final class SimulatedSessions {
             AttributeSerializer codec = new AttributeSerializer(List.of(), List.of("dev.grapevine"), null);
             stores.put(
                     member,
-                    new SessionStore(node, codec, maxBytes, minMembers, () -> clock.now(TimeUnit.MILLISECONDS)));
-            store(member).start();
+                    new SessionStore(
+                            node,
+                            codec,
+                            session -> Map.of(),
+                            maxBytes,
+                            minMembers,
+                            () -> clock.now(TimeUnit.MILLISECONDS)));
+            transitions.put(member, new ArrayList<>());
+            store(member).start(transitions(member)::add, clock);
         });
         cluster.awaitMembership(DEADLINE);
         for (int member = 0; member < cluster.size(); member++) {
@@ -55,6 +65,18 @@ final class SimulatedSessions {
 
     SessionStore store(int member) {
         return Objects.requireNonNull(stores.get(member));
+    }
+
+    /** Returns what a member has reported since its last start. */
+    List<Transition> transitions(int member) {
+        return Objects.requireNonNull(transitions.get(member));
+    }
+
+    List<String> events(int member) {
+        return transitions(member).stream()
+                .map(transition ->
+                        transition.kind() + " " + transition.session().id())
+                .toList();
     }
 
     <T> @Nullable T await(Mono<T> call) {
