@@ -1,6 +1,7 @@
 package dev.grapevine.lease;
 
 import java.time.Instant;
+import java.util.Optional;
 
 /**
  * The run of a scheduled task for one planned time.
@@ -26,6 +27,11 @@ public interface ScheduledRun {
 
     /** {@return when the run started, by its member's clock} */
     Instant started();
+
+    /** {@return when the run ended or was found to be over; empty while it runs, or if that was not recorded} */
+    default Optional<Instant> ended() {
+        return Optional.empty();
+    }
 
     /** {@return the name of the member that made the run} */
     String member();

@@ -6,6 +6,8 @@ import dev.grapevine.lease.ScheduledRun;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The latest run of a task. This is stored data.
@@ -13,7 +15,8 @@ import java.time.Instant;
  * @param next the first planned time that has not been run under the writer's schedule, or the epoch if there is none
  * @param member empty if the task has never run; {@code planned} is then the time at which it was first scheduled
  * @param token the token of the lease under which the record was written
- * @param repeatsLeft how often a running task may still be started again. Omitted if zero; 0.4.0 ignores it
+ * @param repeatsLeft how often a running task may still be started again. Omitted if zero and last; 0.4.0 ignores it
+ * @param end omitted if null. 0.6.0 ignores it, and drops it when it rewrites the record
  */
 record TaskRecord(
         Instant planned,
@@ -23,7 +26,8 @@ record TaskRecord(
         Status status,
         long skipped,
         long token,
-        int repeatsLeft)
+        int repeatsLeft,
+        @Nullable Instant end)
         implements ScheduledRun {
 
     @SuppressWarnings("EnumOrdinal") // the order is part of the format
@@ -36,11 +40,8 @@ record TaskRecord(
         @Override
         public Bytes encode(TaskRecord run) {
             byte[] member = run.member.getBytes(StandardCharsets.UTF_8);
-            ByteBuffer out = ByteBuffer.allocate(5 * Long.BYTES
-                            + 1
-                            + Short.BYTES
-                            + member.length
-                            + (run.repeatsLeft > 0 ? Integer.BYTES : 0))
+            int optional = run.end != null ? Integer.BYTES + Long.BYTES : run.repeatsLeft > 0 ? Integer.BYTES : 0;
+            ByteBuffer out = ByteBuffer.allocate(5 * Long.BYTES + 1 + Short.BYTES + member.length + optional)
                     .putLong(run.planned.toEpochMilli())
                     .putLong(run.next.toEpochMilli())
                     .putLong(run.started.toEpochMilli())
@@ -49,7 +50,10 @@ record TaskRecord(
                     .put((byte) run.status.ordinal())
                     .putLong(run.skipped)
                     .putLong(run.token);
-            return Bytes.wrap((out.hasRemaining() ? out.putInt(run.repeatsLeft) : out).array());
+            if (out.hasRemaining()) {
+                out.putInt(run.repeatsLeft);
+            }
+            return Bytes.wrap((run.end == null ? out : out.putLong(run.end.toEpochMilli())).array());
         }
 
         @Override
@@ -69,15 +73,23 @@ record TaskRecord(
                     Status.values()[in.get()],
                     in.getLong(),
                     in.getLong(),
-                    in.remaining() < Integer.BYTES ? 0 : in.getInt());
+                    in.remaining() < Integer.BYTES ? 0 : in.getInt(),
+                    in.remaining() < Long.BYTES ? null : Instant.ofEpochMilli(in.getLong()));
         }
     };
 
-    TaskRecord replanned(Instant newNext, long writerToken) {
-        return new TaskRecord(planned, newNext, started, member, status, skipped, writerToken, 0);
+    @Override
+    public Optional<Instant> ended() {
+        return Optional.ofNullable(end);
     }
 
-    TaskRecord ended(Status outcome, long writerToken) {
-        return new TaskRecord(planned, next, started, member, outcome, skipped, writerToken, 0);
+    TaskRecord replanned(Instant newNext, long writerToken) {
+        return new TaskRecord(planned, newNext, started, member, status, skipped, writerToken, 0, end);
+    }
+
+    /** Rounds the end up, so that a delay does not fall short, and the next run sorts later on a clock that is behind. */
+    TaskRecord ended(Status outcome, long writerToken, Instant now) {
+        Instant time = (now.isAfter(planned) ? now : planned).plusMillis(1);
+        return new TaskRecord(planned, next, started, member, outcome, skipped, writerToken, 0, time);
     }
 }

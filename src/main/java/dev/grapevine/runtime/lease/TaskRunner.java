@@ -277,7 +277,7 @@ final class TaskRunner {
         if (repeat != null) {
             return start(repeat, leased, run -> {});
         }
-        TaskRecord interrupted = last.ended(Status.INTERRUPTED, leased.lease().token());
+        TaskRecord interrupted = last.ended(Status.INTERRUPTED, leased.lease().token(), now());
         return Flux.<ScheduledRun>just(interrupted)
                 .concatWith(finish(interrupted).then(Mono.empty()));
     }
@@ -302,7 +302,7 @@ final class TaskRunner {
                 .publishOn(node.threads())
                 .then(outcome.takeUntilOther(warnWhileRunning(run)))
                 .doOnNext(status -> hasFailed = status == Status.FAILED)
-                .map(status -> run.ended(status, run.token()))
+                .map(status -> run.ended(status, run.token(), now()))
                 .<ScheduledRun>flatMap(
                         result -> finish(result).onErrorComplete().thenReturn(result))
                 .doOnError(error -> withdraw.run())
@@ -349,7 +349,7 @@ final class TaskRunner {
     private TaskRecord record(RunPlan.Due due, String member, Status status, Lease lease) {
         Instant next = Objects.requireNonNullElse(plan.after(due.planned()), Instant.EPOCH);
         return new TaskRecord(
-                due.planned(), next, now(), member, status, due.skipped(), lease.token(), due.repeatsLeft());
+                due.planned(), next, now(), member, status, due.skipped(), lease.token(), due.repeatsLeft(), null);
     }
 
     private void warnIfMissed(@Nullable Instant planned) {
