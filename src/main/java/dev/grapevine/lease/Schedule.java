@@ -16,6 +16,11 @@ public interface Schedule {
      */
     Optional<Instant> next(Instant after);
 
+    /** {@return whether {@link #next} is applied to the end of the last run, as for {@link #fixedDelay}} */
+    default boolean countsFromEnd() {
+        return false;
+    }
+
     /**
      * Returns the multiples of a period since the Unix epoch, so that all members plan the same times.
      *
@@ -23,11 +28,41 @@ public interface Schedule {
      * @return the schedule
      */
     static Schedule fixedRate(Duration period) {
-        long millis = period.toMillis();
-        if (millis < 100 || !period.equals(Duration.ofMillis(millis))) {
-            throw new IllegalArgumentException(
-                    "A fixed rate must be at least 100 ms, in whole milliseconds, but was " + period);
-        }
+        long millis = millis("rate", period);
         return after -> Optional.of(Instant.ofEpochMilli((Math.floorDiv(after.toEpochMilli(), millis) + 1) * millis));
+    }
+
+    /**
+     * Returns a schedule that runs a task at once if it has never run, and then a delay after the end of its last run on
+     * any member. That run may have failed or been started by {@link Leases#runNow}. An interrupted run ends when a
+     * member reports it. A run's planned time is the time at which it first starts, so none is skipped or too late.
+     *
+     * @param delay at least 100 ms, in whole milliseconds
+     * @return the schedule
+     */
+    static Schedule fixedDelay(Duration delay) {
+        long millis = millis("delay", delay);
+        return new Schedule() {
+            @Override
+            public Optional<Instant> next(Instant after) {
+                // A delay such as Long.MAX_VALUE overflows, and means that no run follows.
+                return Optional.of(Instant.ofEpochMilli(after.toEpochMilli() + millis))
+                        .filter(after::isBefore);
+            }
+
+            @Override
+            public boolean countsFromEnd() {
+                return true;
+            }
+        };
+    }
+
+    private static long millis(String kind, Duration duration) {
+        long millis = duration.toMillis();
+        if (millis < 100 || !duration.equals(Duration.ofMillis(millis))) {
+            throw new IllegalArgumentException(
+                    "A fixed " + kind + " must be at least 100 ms, in whole milliseconds, but was " + duration);
+        }
+        return millis;
     }
 }

@@ -4,6 +4,7 @@ import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.lease.Lease;
+import dev.grapevine.lease.Schedule;
 import dev.grapevine.lease.ScheduledRun;
 import dev.grapevine.lease.ScheduledRun.Status;
 import dev.grapevine.lease.TaskOptions;
@@ -19,9 +20,10 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** One long run, with the number of repeats that the manual leads with. */
+/** One long run, with the number of repeats that the manual leads with, and a task with a fixed delay. */
 @Tag("full")
 class TaskSimulationTest {
 
@@ -55,6 +57,20 @@ class TaskSimulationTest {
         });
     }
 
+    @Test
+    void aFixedDelaySeparatesAllRunsDespiteStopsKillsAndPauses() {
+        Seeds.run("TaskSimulationTest", 20, seed -> {
+            Scenario scenario = new Scenario(seed, 3 + Math.floorMod(seed, 3), Duration.ofSeconds(15));
+
+            for (int fault = 0; fault < 4; fault++) {
+                scenario.awaitStart(scenario.starts + 1);
+                scenario.interrupt();
+            }
+
+            scenario.awaitStart(scenario.starts + 1);
+        });
+    }
+
     private static final class Scenario {
 
         private final SplittableRandom random;
@@ -64,8 +80,14 @@ class TaskSimulationTest {
         private Instant planned;
         private int runner;
         private int starts;
+        private Duration notBefore = Duration.ZERO;
 
         Scenario(long seed, int members) {
+            this(seed, members, Duration.ZERO);
+        }
+
+        /** With a delay, the task instead makes short runs, which are not repeated. */
+        Scenario(long seed, int members, Duration delay) {
             random = new SplittableRandom(seed);
             cluster = SimulatedCluster.builder()
                     .members(members)
@@ -74,6 +96,12 @@ class TaskSimulationTest {
                     .start();
             cluster.awaitMembership(ofMinutes(1));
             Replicas rule = random.nextBoolean() ? Replicas.majority() : Replicas.all();
+            if (!delay.isZero()) {
+                cluster.onStart((member, node) -> node.leases(rule)
+                        .schedule("poll", Schedule.fixedDelay(delay), (lease, time) -> poll(member, lease, delay))
+                        .subscribe());
+                return;
+            }
             cluster.onStart((member, node) -> node.leases(rule)
                     .schedule(
                             "nightly",
@@ -99,6 +127,23 @@ class TaskSimulationTest {
             runner = member;
             starts++;
             return Mono.delay(ofMinutes(5), cluster.scheduler());
+        }
+
+        private Mono<Long> poll(int member, Lease lease, Duration delay) {
+            if (cluster.time().compareTo(notBefore) < 0
+                    || leases.values().stream().anyMatch(Lease::isValid)) {
+                cluster.report("a run overlaps another, or starts before " + notBefore);
+            }
+            leases.put(member, lease);
+            runner = member;
+            starts++;
+            // A run goes on for as long as its lease is valid, however it ends.
+            return Flux.interval(Duration.ZERO, Duration.ofMillis(100), cluster.scheduler(member))
+                    .onBackpressureDrop()
+                    .take(random.nextInt(1, 300))
+                    .filter(tick -> lease.isValid())
+                    .doOnNext(tick -> notBefore = cluster.time().plus(delay))
+                    .count();
         }
 
         void awaitStart(int count) {

@@ -19,8 +19,12 @@ record RunPlan(Schedule schedule, TaskOptions options, Instant since) {
     /** A planned time to run, and the number of earlier ones that were not run. */
     record Due(Instant planned, long skipped, int repeatsLeft) {}
 
-    /** Returns the first planned time that has not been run, or null if there is none. */
+    /** Returns the first planned time that has not been run, or null if there is none or it is not yet known. */
     @Nullable Instant next(@Nullable TaskRecord last) {
+        if (schedule.countsFromEnd()) {
+            Instant end = last == null ? null : last.end();
+            return last == null || last.member().isEmpty() ? since : end == null ? null : after(end);
+        }
         if (last == null) {
             return after(since);
         }
@@ -33,7 +37,7 @@ record RunPlan(Schedule schedule, TaskOptions options, Instant since) {
 
     /** Returns a planned time that is not too late, or else the first later one that is not. */
     @Nullable Instant timely(@Nullable Instant planned, Instant now) {
-        return planned != null && isTooLate(planned, now)
+        return planned != null && !schedule.countsFromEnd() && isTooLate(planned, now)
                 ? after(now.minus(options.maxLateness().orElseThrow()).minusNanos(1))
                 : planned;
     }
@@ -76,6 +80,9 @@ record RunPlan(Schedule schedule, TaskOptions options, Instant since) {
         Instant planned = next(last);
         if (planned == null || planned.isAfter(now)) {
             return null;
+        }
+        if (schedule.countsFromEnd()) {
+            return new Due(now, 0, options.maxRepeats());
         }
         long skipped = 0;
         for (Instant later = passed(planned, now); later != null; later = passed(planned, now)) {

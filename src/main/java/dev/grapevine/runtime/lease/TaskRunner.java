@@ -208,9 +208,12 @@ final class TaskRunner {
 
     /**
      * A changed schedule is recorded, so that an outage before its first run is caught up on. The old version may record
-     * its own again during the deploy.
+     * its own again during the deploy. A delay needs only the end of the last run, which 0.6.0 does not record.
      */
     private boolean mustReplan(TaskRecord last) {
+        if (plan.schedule().countsFromEnd()) {
+            return last.end() == null && !last.member().isEmpty();
+        }
         Instant next = plan.next(last);
         Long at = replannedAt;
         return next != null
@@ -256,6 +259,10 @@ final class TaskRunner {
         RunPlan.Due due = plan.due(last, now());
         if (due != null) {
             return start(due, leased, run -> {});
+        }
+        if (plan.schedule().countsFromEnd() && mustReplan(last)) {
+            // Keeps the recorded next time, or a member with another schedule would rewrite the record in turn.
+            return finish(last.ended(last.status(), lease.token(), now())).then(Mono.empty());
         }
         Instant next = plan.next(last);
         if (next == null || !mustReplan(last)) {

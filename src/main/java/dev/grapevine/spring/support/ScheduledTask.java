@@ -75,6 +75,12 @@ public final class ScheduledTask {
     /** Returns the first planned time that has not been run, which is in the past while the task is held up. */
     public Optional<Instant> nextRun() {
         Instant from = Objects.requireNonNullElseGet(startedAt, SystemEnvironment.wallClock()::instant);
+        if (schedule.countsFromEnd()) {
+            // Counts from the start while a run lasts, so that one that hangs becomes overdue.
+            return lastRun()
+                    .map(run -> schedule.next(run.ended().orElse(run.started())))
+                    .orElse(Optional.of(from));
+        }
         return schedule.next(
                 lastRun().map(ScheduledRun::planned).filter(from::isBefore).orElse(from));
     }
