@@ -2,6 +2,7 @@ package dev.grapevine.spring.handler;
 
 import dev.grapevine.lease.Lease;
 import dev.grapevine.lease.Leases;
+import dev.grapevine.lease.Schedule;
 import dev.grapevine.lease.TaskOptions;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
@@ -22,8 +23,8 @@ import java.time.Instant;
  * returns, or when the {@code Mono}, {@code Flux} or {@code CompletableFuture} that it returns completes. See {@link
  * Leases#schedule} for late and failed runs. Calling the method directly takes no lease; use {@link Leases#runNow}.
  *
- * <p>Set either {@link #cron} or {@link #fixedRate}; the value {@code -} turns the task off. Property placeholders are
- * resolved in all attributes.
+ * <p>Set one of {@link #cron}, {@link #fixedRate} and {@link #fixedDelay}; the value {@code -} turns the task off.
+ * Property placeholders are resolved in all attributes.
  */
 @Documented
 @Target(ElementType.METHOD)
@@ -63,6 +64,13 @@ public @interface GrapevineScheduled {
      * @return a duration such as {@code 30s} or {@code PT30S}
      */
     String fixedRate() default "";
+
+    /**
+     * The time from the end of the last run on any instance to the next run. See {@link Schedule#fixedDelay}.
+     *
+     * @return a duration such as {@code 30s} or {@code PT30S}
+     */
+    String fixedDelay() default "";
 
     /**
      * How often a run is started again after a deploy, a crash or a pause has interrupted it. The method must then be

@@ -10,12 +10,14 @@ import dev.grapevine.spring.support.UnquotingBindHandler;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import org.reactivestreams.Publisher;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.convert.DurationStyle;
@@ -68,18 +70,26 @@ final class ScheduleScanner {
     private Optional<Schedule> schedule(GrapevineScheduled annotation) {
         String cron = setting(annotation.cron());
         String rate = setting(annotation.fixedRate());
-        if (isSet(cron) == isSet(rate)) {
-            if (isSet(cron) || (cron + rate).isEmpty()) {
-                throw new IllegalArgumentException("set either cron or fixedRate");
-            }
-            return Optional.empty();
+        String delay = setting(annotation.fixedDelay());
+        long set = Stream.of(cron, rate, delay).filter(ScheduleScanner::isSet).count();
+        if (set > 1 || (cron + rate + delay).isEmpty()) {
+            throw new IllegalArgumentException("set exactly one of cron, fixedRate and fixedDelay");
         }
-        PropertyText.missingUnit("@GrapevineScheduled '" + resolve(annotation.name()) + "': fixedRate", rate)
+        if (isSet(cron)) {
+            return Optional.of(CronSchedule.of(cron, ZoneId.of(setting(annotation.zone()))));
+        }
+        if (isSet(rate)) {
+            return Optional.of(Schedule.fixedRate(duration(annotation, "fixedRate", rate)));
+        }
+        return set == 0
+                ? Optional.empty()
+                : Optional.of(Schedule.fixedDelay(duration(annotation, "fixedDelay", delay)));
+    }
+
+    private Duration duration(GrapevineScheduled annotation, String attribute, String value) {
+        PropertyText.missingUnit("@GrapevineScheduled '" + resolve(annotation.name()) + "': " + attribute, value)
                 .ifPresent(LoggerFactory.getLogger(ScheduleScanner.class)::warn);
-        return Optional.of(
-                isSet(rate)
-                        ? Schedule.fixedRate(DurationStyle.detectAndParse(rate))
-                        : CronSchedule.of(cron, ZoneId.of(setting(annotation.zone()))));
+        return DurationStyle.detectAndParse(value);
     }
 
     private TaskOptions options(GrapevineScheduled annotation) {

@@ -180,7 +180,9 @@ class ScheduledMethodsTest {
             cron=0 4 * * *                  | must consist of 6 fields
             cron=0 0 0 30 2 *               | never matches
             zone=Berlin                     | Unknown time-zone ID: Berlin
-            rate=5s                         | set either cron or fixedRate
+            rate=5s                         | set exactly one of cron, fixedRate and fixedDelay
+            delay=5s                        | set exactly one of cron, fixedRate and fixedDelay
+            cron=                           | set exactly one of cron, fixedRate and fixedDelay
             task=                           | must be 1 to 1024 characters
             repeats=-1                      | maxRepeats must be a number from 0
             lateness=3600                   | maxLateness needs a unit
@@ -191,6 +193,30 @@ class ScheduledMethodsTest {
     void anInvalidAttributeFailsTheStartAndNamesTheMethod(String property, String message) {
         assertThatThrownBy(() -> start(application(Configurable.class).properties(property)))
                 .hasMessageContainingAll("@GrapevineScheduled method", "Configurable.configured", message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            10ms | A fixed delay must be at least 100 ms
+            soon | 'soon' is not a valid duration
+            """)
+    @Tag("full")
+    void anInvalidDelayFailsTheStartAndNamesTheMethod(String delay, String message) {
+        assertThatThrownBy(() -> start(application(Configurable.class).properties("cron=-", "delay=" + delay)))
+                .hasMessageContainingAll("Configurable.configured", message);
+    }
+
+    @Test
+    @Tag("ci")
+    void aFixedDelayCountsFromTheEndOfTheMethod(CapturedOutput output) {
+        ConfigurableApplicationContext context = start(application(Delayed.class));
+        List<Long> times = context.getBean(Delayed.class).startsAndEnds;
+
+        Await.until("two runs", () -> times.size() > 2);
+
+        assertThat(times.get(2) - times.get(1)).isGreaterThanOrEqualTo(200);
+        assertThat(output).contains("'delayed': fixedDelay=200 has no unit");
+        assertThat(context.getBean(Leases.class).lastRun("off")).isEmpty();
     }
 
     @Test
@@ -265,6 +291,19 @@ class ScheduledMethodsTest {
         }
     }
 
+    static class Delayed {
+        final List<Long> startsAndEnds = new CopyOnWriteArrayList<>();
+
+        @GrapevineScheduled(name = "delayed", fixedDelay = "${delay:200}")
+        Mono<Long> run() {
+            startsAndEnds.add(System.currentTimeMillis());
+            return Mono.delay(Duration.ofMillis(250)).doOnNext(tick -> startsAndEnds.add(System.currentTimeMillis()));
+        }
+
+        @GrapevineScheduled(name = "off", fixedDelay = "-")
+        void off() {}
+    }
+
     static class Failing {
         @GrapevineScheduled(name = "failing", fixedRate = "PT0.2S")
         void print() {
@@ -278,6 +317,7 @@ class ScheduledMethodsTest {
                 cron = "${cron:@daily}",
                 zone = "${zone:UTC}",
                 fixedRate = "${rate:}",
+                fixedDelay = "${delay:}",
                 maxRepeats = "${repeats:0}",
                 maxLateness = "${lateness:}")
         void configured() {}
