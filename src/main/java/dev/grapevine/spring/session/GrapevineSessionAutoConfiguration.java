@@ -23,7 +23,6 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
@@ -77,8 +76,7 @@ class GrapevineSessionAutoConfiguration {
             throw new IllegalStateException("A mocked Grapevine cannot hold sessions. Set '"
                     + OnSessionsEnabled.PROPERTY + "=false' in this test");
         }
-        BeanFactory beans = context.getAutowireCapableBeanFactory();
-        List<String> packages = AutoConfigurationPackages.has(beans) ? AutoConfigurationPackages.get(beans) : List.of();
+        List<String> packages = ApplicationPackages.of(context);
         Scheduler clock = scheduler.getIfAvailable(() -> pools.scheduler("grapevine-sessions-", 1));
         return new SessionStore(
                 node.grapevine(),
