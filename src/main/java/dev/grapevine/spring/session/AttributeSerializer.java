@@ -3,43 +3,76 @@ package dev.grapevine.spring.session;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.ObjectInputFilter;
 import java.io.ObjectInputFilter.FilterInfo;
 import java.io.ObjectInputFilter.Status;
 import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.io.ObjectStreamClass;
 import java.io.UncheckedIOException;
+import java.util.Collection;
 import java.util.List;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.ConfigurableObjectInputStream;
 import org.springframework.core.NestedExceptionUtils;
-import org.springframework.core.serializer.DefaultSerializer;
 
-/** Java serialization that reads only allow-listed classes. */
+/**
+ * Java serialization that reads only allow-listed classes. The list covers the classes that the bytes name, so that the
+ * writer knows them all. What those resolve to, such as a provider's key or a lambda, passes unless it is excluded.
+ */
 final class AttributeSerializer implements Codec<Object> {
 
-    /** The excluded package has a class that looks up JNDI names when it is read. */
-    private static final String FRAMEWORKS = "!org.springframework.transaction.jta.*;"
-            + "org.springframework.**;jakarta.servlet.http.Cookie;com.nimbusds.**;net.minidev.json.*;kotlin.collections.**;"
-            + "java.lang.*;java.util.**;java.time.**;java.math.*;java.sql.*;java.net.URI;java.net.URL;java.net.Inet*;"
-            + "java.security.cert.*;sun.security.x509.X509CertImpl;sun.util.calendar.*;javax.naming.ldap.LdapName";
+    /** The excluded package looks up JNDI names when it is read. Jackson's other node classes can call getters. */
+    private static final String DEFAULTS = """
+            !org.springframework.transaction.jta.* org.springframework.** jakarta.** com.nimbusds.** net.minidev.json.*
+            java.lang.* java.lang.reflect.Proxy java.lang.invoke.SerializedLambda java.util.** java.time.** java.math.*
+            java.text.* java.sql.* java.io.File java.net.URI java.net.URL java.net.Inet* sun.util.* sun.util.calendar.*
+            java.awt.Color java.awt.Dimension java.awt.Point java.awt.Rectangle java.awt.geom.* javax.crypto.spec.*
+            java.security.KeyPair java.security.KeyRep java.security.cert.* sun.security.x509.X509CertImpl
+            javax.security.auth.** com.sun.security.auth.* javax.naming.ldap.LdapName javax.naming.ldap.Rdn
+            javax.naming.directory.BasicAttribute* javax.xml.namespace.* com.sun.org.apache.xerces.internal.jaxp.datatype.*
+            kotlin.* kotlin.collections.** kotlin.enums.* kotlin.jvm.internal.Lambda kotlin.random.*
+            kotlin.text.* kotlin.time.* kotlin.uuid.* org.hibernate.collection.spi.* org.hibernate.proxy.**
+            com.google.common.collect.* com.google.common.primitives.* com.google.common.base.Absent
+            com.google.common.base.Optional com.google.common.base.Present javax.sql.rowset.serial.SerialBlob
+            com.fasterxml.jackson.databind.node.NodeSerialization tools.jackson.databind.node.NodeSerialization""";
 
-    private static final int MAX_DEPTH = 200;
+    /** A link between two entities takes up to four levels. A thread's default stack holds little more. */
+    private static final int MAX_DEPTH = 500;
 
+    private static final int MAX_NAMED = 100;
+
+    private record Query(Class<?> serialClass, long arrayLength, long depth, long references, long streamBytes)
+            implements FilterInfo {}
+
+    private final List<String> patterns;
     private final ObjectInputFilter allowed;
     private final @Nullable ClassLoader loader;
+    private final ClassValue<Status> statuses = new ClassValue<>() {
+        @Override
+        protected Status computeValue(Class<?> type) {
+            Status listed = allowed.checkInput(new Query(type, -1, 0, 0, 0));
+            boolean isHarmless = type.isArray() || type.isEnum() || type.isInterface() || type.isPrimitive();
+            // Spring Security stores the exception of a failed login, with any cause.
+            boolean isException = Throwable.class.isAssignableFrom(type);
+            return listed == Status.UNDECIDED && (isHarmless || isException) ? Status.ALLOWED : listed;
+        }
+    };
 
     /**
      * @param patterns further patterns in the syntax of {@code jdk.serialFilter}, which take precedence
      * @param packages the application's packages
      */
     AttributeSerializer(List<String> patterns, List<String> packages, @Nullable ClassLoader loader) {
+        this.patterns = patterns;
+        String own = packages.stream().map(name -> ";" + name + ".**").collect(Collectors.joining());
         this.allowed = ObjectInputFilter.Config.createFilter(
-                Stream.of(patterns.stream(), packages.stream().map(name -> name + ".**"), Stream.of(FRAMEWORKS))
-                        .flatMap(stream -> stream)
-                        .collect(Collectors.joining(";")));
+                String.join(";", patterns) + ";" + DEFAULTS.replaceAll("\\s", ";") + own);
         this.loader = loader;
     }
 
@@ -50,23 +83,51 @@ final class AttributeSerializer implements Codec<Object> {
 
     @Override
     public Bytes encode(Object value) {
-        try {
-            return Bytes.wrap(new DefaultSerializer().serializeToByteArray(value));
+        Collection<String> missing = new TreeSet<>();
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream(1024);
+        try (ObjectOutputStream out = new ObjectOutputStream(bytes) {
+            @Override
+            protected void annotateClass(Class<?> type) {
+                if (statuses.get(type) == Status.UNDECIDED) {
+                    missing.add(type.getName());
+                }
+            }
+        }) {
+            out.writeObject(value);
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
+        } catch (StackOverflowError tooDeep) { // the stream has no hook that tells its depth
+            throw new IllegalArgumentException("it is nested too deep to be written. The limit is " + MAX_DEPTH);
         }
+        // The application cannot choose what the exception of a failed login contains.
+        if (!missing.isEmpty() && !(value instanceof Throwable)) {
+            throw refusal(missing);
+        }
+        return Bytes.wrap(bytes.toByteArray());
     }
 
     @Override
     public Object decode(Bytes bytes) {
         try (ObjectInputStream in =
-                new ConfigurableObjectInputStream(new ByteArrayInputStream(bytes.toArray()), loader)) {
+                new ConfigurableObjectInputStream(new ByteArrayInputStream(bytes.toArray()), loader) {
+                    @Override
+                    protected Class<?> resolveClass(ObjectStreamClass named)
+                            throws IOException, ClassNotFoundException {
+                        Class<?> type = super.resolveClass(named);
+                        if (statuses.get(type) == Status.UNDECIDED) {
+                            throw refusal(List.of(type.getName()));
+                        }
+                        return type;
+                    }
+                }) {
             ObjectInputFilter own = info -> check(info, bytes.length());
             in.setObjectInputFilter(ObjectInputFilter.merge(own, in.getObjectInputFilter()));
             return in.readObject();
         } catch (IOException | ClassNotFoundException | LinkageError failure) {
             throw new IllegalArgumentException(
                     NestedExceptionUtils.getMostSpecificCause(failure).toString(), failure);
+        } catch (StackOverflowError tooDeep) {
+            throw new IllegalArgumentException("it is nested too deep for the stack of this thread");
         }
     }
 
@@ -76,14 +137,18 @@ final class AttributeSerializer implements Codec<Object> {
             throw new IllegalArgumentException("it is nested over " + MAX_DEPTH + " deep, or its length is corrupt");
         }
         Class<?> type = info.serialClass();
-        Status status = allowed.checkInput(info);
-        // Spring Security stores the exception of a failed login, with any cause.
-        boolean isHarmless = type == null || type.isArray() || type.isEnum() || Throwable.class.isAssignableFrom(type);
-        if (status == Status.ALLOWED || (status == Status.UNDECIDED && isHarmless)) {
-            return Status.ALLOWED;
+        if (type != null && statuses.get(type) == Status.REJECTED) {
+            // The stream keeps an exception as the cause of its refusal, whereas REJECTED names no class.
+            throw new IllegalArgumentException(
+                    type + " is excluded from sessions, unless it comes first in grapevine.sessions.allowed-classes");
         }
-        // The stream keeps an exception as the cause of its refusal, whereas REJECTED names no class.
-        throw new IllegalArgumentException(
-                type + " is not allowed in a session. List it in grapevine.sessions.allowed-classes");
+        return Status.ALLOWED;
+    }
+
+    private IllegalArgumentException refusal(Collection<String> missing) {
+        Stream<String> line = Stream.concat(patterns.stream(), missing.stream().limit(MAX_NAMED));
+        return new IllegalArgumentException("it holds classes that are not allowed in a session. To allow "
+                + (missing.size() > MAX_NAMED ? MAX_NAMED + " of the " + missing.size() : "them")
+                + ", set grapevine.sessions.allowed-classes=" + line.collect(Collectors.joining(",")));
     }
 }

@@ -13,8 +13,8 @@ import org.springframework.util.unit.DataSize;
  * @param enabled Whether the instances share their HTTP sessions.
  * @param maxSize Heap for sessions on each instance, at which anonymous ones are evicted. Defaults to a third of the
  *     state budget.
- * @param allowedClasses Classes that sessions may hold besides those of the JDK, Spring and the application, as
- *     patterns of jdk.serialFilter.
+ * @param allowedClasses Classes that sessions may hold besides the application's and common values, as patterns of
+ *     jdk.serialFilter. A single * allows every class.
  * @param trustedNetwork Whether sessions may travel without TLS, because only trusted hosts can reach the node's port.
  * @param requireMajority Whether an instance answers 503 unless it reaches a majority of the expected members, if those
  *     are three or more. Defaults to true, except with the local seed.

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import dev.grapevine.LogLines;
 import dev.grapevine.spring.session.SessionEvents.Event;
-import java.io.File;
 import java.io.IOException;
 import java.io.InvalidClassException;
 import java.io.ObjectInputStream;
@@ -21,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import javax.naming.CompositeName;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,9 +53,9 @@ class SessionStoreTest {
     /** Holds a class that is not allowed. */
     static final class BackendException extends RuntimeException {
         private static final long serialVersionUID = 1;
-        final File source;
+        final CompositeName source;
 
-        BackendException(File source) {
+        BackendException(CompositeName source) {
             this.source = source;
         }
     }
@@ -369,8 +369,8 @@ class SessionStoreTest {
 
     @Test
     void theExceptionOfAFailedLoginNeedNotBeReadable() {
-        String id =
-                sessions.create(0, session -> session.setAttribute("failure", new BackendException(new File("users"))));
+        String id = sessions.create(
+                0, session -> session.setAttribute("failure", new BackendException(new CompositeName())));
 
         assertThat(sessions.load(1, id).<Object>getAttribute("failure")).isNull();
     }
@@ -436,8 +436,8 @@ class SessionStoreTest {
     @Test
     void anAttributeThatNoInstanceCouldReadFailsItsWriter() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> sessions.create(0, session -> session.setAttribute("file", new File("a"))))
-                .withMessageContainingAll("'file'", "java.io.File", "grapevine.sessions.allowed-classes");
+                .isThrownBy(() -> sessions.create(0, session -> session.setAttribute("name", new CompositeName())))
+                .withMessageContainingAll("'name'", "javax.naming.CompositeName", "grapevine.sessions.allowed-classes");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> sessions.create(0, session -> session.setAttribute("lock", new Object())))
                 .withMessageContainingAll("'lock'", "Serializable");
