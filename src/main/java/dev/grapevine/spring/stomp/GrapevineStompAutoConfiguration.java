@@ -34,6 +34,7 @@ import org.springframework.messaging.simp.user.DefaultUserDestinationResolver;
 import org.springframework.messaging.simp.user.MultiServerUserRegistry;
 import org.springframework.messaging.simp.user.SimpUserRegistry;
 import org.springframework.messaging.simp.user.UserDestinationResolver;
+import org.springframework.messaging.support.InterceptableChannel;
 import reactor.core.publisher.Mono;
 
 /** Auto-configures the cluster-wide STOMP broker. */
@@ -101,11 +102,13 @@ class GrapevineStompAutoConfiguration {
         GrapevineLifecycle grapevineStompLifecycle(
                 ManagedNode node,
                 List<AbstractBrokerMessageHandler> brokers,
+                @Qualifier("clientInboundChannel") InterceptableChannel inbound,
                 @Qualifier("userDestinationResolver") UserDestinationResolver resolver,
                 SessionDirectory sessions,
                 GrapevineStompProperties properties,
                 StompSender sender,
                 StompCounts counts) {
+            sessions.watch(inbound);
             Mono<Void> start = Mono.empty();
             if (brokers.size() != 1 || !(brokers.get(0) instanceof SimpleBrokerMessageHandler broker)) {
                 StompCounts.LOG.warn("grapevine.stomp.enabled has no effect beside a broker relay.");

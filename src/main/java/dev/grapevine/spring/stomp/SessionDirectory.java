@@ -1,5 +1,8 @@
 package dev.grapevine.spring.stomp;
 
+import static org.springframework.messaging.simp.SimpMessageHeaderAccessor.CONNECT_MESSAGE_HEADER;
+import static org.springframework.messaging.simp.SimpMessageHeaderAccessor.HEART_BEAT_HEADER;
+
 import dev.grapevine.Grapevine;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
@@ -18,9 +21,14 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.context.ApplicationListener;
 import org.springframework.core.Ordered;
+import org.springframework.messaging.Message;
+import org.springframework.messaging.MessageChannel;
 import org.springframework.messaging.simp.SimpMessageHeaderAccessor;
+import org.springframework.messaging.simp.SimpMessageType;
 import org.springframework.messaging.simp.user.DestinationUserNameProvider;
 import org.springframework.messaging.simp.user.SimpUserRegistry;
+import org.springframework.messaging.support.ChannelInterceptor;
+import org.springframework.messaging.support.InterceptableChannel;
 import org.springframework.web.socket.messaging.AbstractSubProtocolEvent;
 import org.springframework.web.socket.messaging.SessionConnectedEvent;
 import org.springframework.web.socket.messaging.SessionDisconnectEvent;
@@ -28,7 +36,8 @@ import org.springframework.web.socket.messaging.SessionSubscribeEvent;
 
 /**
  * Indexes the sessions of all instances by user, and shares each local one as an entry of a presence. It follows the
- * session events itself, because no listener can be ordered after Spring's registry.
+ * session events itself, because no listener can be ordered after Spring's registry. The application's listeners can
+ * delay or abort those events, so the inbound channel decides how long a session lives.
  */
 final class SessionDirectory implements ApplicationListener<AbstractSubProtocolEvent>, Ordered {
 
@@ -49,6 +58,24 @@ final class SessionDirectory implements ApplicationListener<AbstractSubProtocolE
     SessionDirectory(@Qualifier("userRegistry") SimpUserRegistry local, StompCounts counts) {
         this.local = local;
         this.counts = counts;
+    }
+
+    /** Runs ahead of the application's interceptors, which may refuse a DISCONNECT. */
+    void watch(InterceptableChannel inbound) {
+        inbound.addInterceptor(0, new ChannelInterceptor() {
+            @Override
+            public Message<?> preSend(Message<?> message, MessageChannel channel) {
+                SimpMessageType type = SimpMessageHeaderAccessor.getMessageType(message.getHeaders());
+                String session = String.valueOf(SimpMessageHeaderAccessor.getSessionId(message.getHeaders()));
+                if (type == SimpMessageType.CONNECT) {
+                    namesByLocalSession.putIfAbsent(session, "");
+                } else if (type == SimpMessageType.DISCONNECT
+                        && !message.getHeaders().containsKey(HEART_BEAT_HEADER)) {
+                    share(session, null); // the socket has closed; a client's own frame has that header
+                }
+                return message;
+            }
+        });
     }
 
     /** Shares the sessions until the node stops. After a restart, those of the previous run are forgotten. */
@@ -86,25 +113,31 @@ final class SessionDirectory implements ApplicationListener<AbstractSubProtocolE
     public synchronized void onApplicationEvent(AbstractSubProtocolEvent event) {
         SimpMessageHeaderAccessor headers = SimpMessageHeaderAccessor.wrap(event.getMessage());
         String session = String.valueOf(headers.getSessionId());
-        if (event instanceof SessionConnectedEvent) {
+        // The event may arrive after the close. One that an application publishes itself follows no CONNECT.
+        boolean isOpen = namesByLocalSession.containsKey(session) || headers.getHeader(CONNECT_MESSAGE_HEADER) == null;
+        if (event instanceof SessionConnectedEvent && isOpen) {
             Principal who = event.getUser();
             String name = who instanceof DestinationUserNameProvider named ? named.getDestinationUserName() : null;
             namesByLocalSession.put(session, name != null ? name : who != null ? who.getName() : "");
         }
-        boolean isGone = event instanceof SessionDisconnectEvent;
-        String user = isGone ? namesByLocalSession.remove(session) : namesByLocalSession.get(session);
-        if (user == null || user.isEmpty()) {
-            return;
-        }
-        Map<String, String> subscriptions = new HashMap<>(destinations(user, session));
+        var subscriptions = new HashMap<>(destinations(namesByLocalSession.getOrDefault(session, ""), session));
         String destination = event instanceof SessionSubscribeEvent ? headers.getDestination() : null;
         if (headers.getSubscriptionId() != null) {
             subscriptions.compute(headers.getSubscriptionId(), (id, old) -> destination);
         }
-        update(user, session, isGone ? null : subscriptions);
+        share(session, event instanceof SessionDisconnectEvent ? null : subscriptions);
+    }
+
+    /** Lists a local session unless it is a guest's. Null ends it. */
+    private synchronized void share(String session, @Nullable Map<String, String> subscriptions) {
+        String user = subscriptions == null ? namesByLocalSession.remove(session) : namesByLocalSession.get(session);
+        if (user == null || user.isEmpty()) {
+            return;
+        }
+        update(user, session, subscriptions);
         if (presence != null) {
             Bytes key = StompCodec.texts(List.of(user, session));
-            var write = isGone ? presence.leave(key) : presence.enter(key, encode(subscriptions));
+            var write = subscriptions == null ? presence.leave(key) : presence.enter(key, encode(subscriptions));
             write.subscribe(null, this::notListed);
         }
     }
@@ -134,8 +167,9 @@ final class SessionDirectory implements ApplicationListener<AbstractSubProtocolE
             if (change.value() != null) {
                 StompCodec.readPairs(StompCodec.split(change.value(), 1).get(0), subscriptions::put);
             }
-            if (!isLocal(key.get(1).utf8())) { // SockJS clients choose their ids, and may reuse one here
-                update(key.get(0).utf8(), key.get(1).utf8(), change.isGone() ? null : subscriptions);
+            String user = key.get(0).utf8();
+            if (!user.equals(namesByLocalSession.get(key.get(1).utf8()))) { // a SockJS client may reuse its id here
+                update(user, key.get(1).utf8(), change.isGone() ? null : subscriptions);
             }
         } catch (IllegalArgumentException malformed) {
             counts.problem(Outcome.UNREADABLE, 1, "A STOMP session of another instance cannot be read", malformed);

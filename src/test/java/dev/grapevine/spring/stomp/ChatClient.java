@@ -16,8 +16,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.springframework.context.ApplicationEvent;
-import org.springframework.context.ApplicationListener;
 import org.springframework.http.HttpHeaders;
 import org.springframework.messaging.simp.SimpMessageHeaderAccessor;
 import org.springframework.messaging.simp.SimpMessageType;
@@ -34,7 +32,6 @@ import org.springframework.web.socket.WebSocketHttpHeaders;
 import org.springframework.web.socket.WebSocketSession;
 import org.springframework.web.socket.client.standard.StandardWebSocketClient;
 import org.springframework.web.socket.handler.WebSocketHandlerDecorator;
-import org.springframework.web.socket.messaging.SessionConnectedEvent;
 import org.springframework.web.socket.messaging.WebSocketStompClient;
 
 /** A STOMP client over WebSocket, which collects the frames of all its subscriptions in one queue. */
@@ -75,21 +72,12 @@ final class ChatClient implements StompFrameHandler, AutoCloseable {
         if (user != null) {
             handshake.add("user", user);
         }
-        BlockingQueue<String> ids = new LinkedBlockingQueue<>();
-        ApplicationListener<ApplicationEvent> listener = event -> {
-            if (event instanceof SessionConnectedEvent connected) {
-                ids.add(String.valueOf(SimpMessageHeaderAccessor.getSessionId(
-                        connected.getMessage().getHeaders())));
-            }
-        };
-        instance.context().addApplicationListener(listener);
         session = new WebSocketStompClient(new LargeFrames())
                 .connectAsync(
                         "ws://127.0.0.1:" + instance.port() + "/chat", handshake, new StompSessionHandlerAdapter() {})
                 .orTimeout(Await.PATIENCE.toSeconds(), TimeUnit.SECONDS)
                 .join();
-        instance.context().removeApplicationListener(listener);
-        id = ids.remove();
+        id = instance.context().getBean(StompInstance.Chat.class).newSessions.remove();
     }
 
     /** Returns the id by which the server knows this session. */

@@ -7,6 +7,8 @@ import java.security.Principal;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.WebApplicationType;
@@ -28,10 +30,12 @@ import org.springframework.messaging.simp.user.SimpUserRegistry;
 import org.springframework.stereotype.Controller;
 import org.springframework.util.AntPathMatcher;
 import org.springframework.web.socket.WebSocketHandler;
+import org.springframework.web.socket.WebSocketSession;
 import org.springframework.web.socket.config.annotation.EnableWebSocketMessageBroker;
 import org.springframework.web.socket.config.annotation.StompEndpointRegistry;
 import org.springframework.web.socket.config.annotation.WebSocketMessageBrokerConfigurer;
 import org.springframework.web.socket.config.annotation.WebSocketTransportRegistration;
+import org.springframework.web.socket.handler.WebSocketHandlerDecorator;
 import org.springframework.web.socket.server.support.DefaultHandshakeHandler;
 
 /** An instance, on Tomcat, of a chat application that knows nothing of Grapevine. */
@@ -104,6 +108,9 @@ record StompInstance(ConfigurableApplicationContext context) implements AutoClos
     @Import(Replies.class)
     static class Chat implements WebSocketMessageBrokerConfigurer {
 
+        /** The ids of the sessions that have opened. Tests disturb the events that would tell them. */
+        final Queue<String> newSessions = new ConcurrentLinkedQueue<>();
+
         private final boolean isCustom;
 
         Chat(Environment environment) {
@@ -127,6 +134,13 @@ record StompInstance(ConfigurableApplicationContext context) implements AutoClos
         @Override
         public void configureWebSocketTransport(WebSocketTransportRegistration transport) {
             transport.setSendBufferSizeLimit(16 << 20).setSendTimeLimit((int) Await.PATIENCE.toMillis());
+            transport.addDecoratorFactory(handler -> new WebSocketHandlerDecorator(handler) {
+                @Override
+                public void afterConnectionEstablished(WebSocketSession session) throws Exception {
+                    newSessions.add(session.getId());
+                    super.afterConnectionEstablished(session);
+                }
+            });
         }
 
         @Override
