@@ -1,5 +1,6 @@
 package dev.grapevine.spring.stomp;
 
+import static java.util.stream.Collectors.toMap;
 import static java.util.stream.Collectors.toSet;
 
 import java.security.Principal;
@@ -59,6 +60,12 @@ record ClusterUserRegistry(SessionDirectory directory) implements SimpUserRegist
             Set<String> ids = directory.sessions(getName).keySet();
             return ids.stream().map(id -> new Session(id, this)).collect(toSet());
         }
+
+        @Override
+        public String toString() {
+            return "name=" + getName + ", sessions="
+                    + getSessions().stream().collect(toMap(SimpSession::getId, it -> it));
+        }
     }
 
     private record Session(String getId, User getUser) implements SimpSession {
@@ -68,7 +75,18 @@ record ClusterUserRegistry(SessionDirectory directory) implements SimpUserRegist
                     .map(each -> new Subscription(each.getKey(), each.getValue(), this))
                     .collect(toSet());
         }
+
+        @Override
+        public String toString() {
+            return "id=" + getId + ", subscriptions="
+                    + getSubscriptions().stream().collect(toMap(SimpSubscription::getId, it -> it));
+        }
     }
 
-    private record Subscription(String getId, String getDestination, Session getSession) implements SimpSubscription {}
+    private record Subscription(String getId, String getDestination, Session getSession) implements SimpSubscription {
+        @Override
+        public String toString() {
+            return "destination=" + getDestination;
+        }
+    }
 }

@@ -25,6 +25,7 @@ import org.springframework.messaging.simp.stomp.StompSession;
 import org.springframework.messaging.simp.user.SimpSession;
 import org.springframework.messaging.simp.user.SimpSubscription;
 import org.springframework.messaging.simp.user.SimpUser;
+import org.springframework.messaging.simp.user.SimpUserRegistry;
 import org.springframework.messaging.support.GenericMessage;
 import org.springframework.messaging.support.MessageBuilder;
 import org.springframework.util.MimeTypeUtils;
@@ -193,6 +194,20 @@ class StompBrokerTomcatTest {
         there.close();
         Await.until("the room is empty", () -> inRoom().isEmpty());
         a.awaitSessions("ann", 1);
+    }
+
+    @Test
+    void usersOfAnyInstancePrintAsSpringsOwnDo() {
+        ChatClient ann = connect(b, "ann");
+        SimpUserRegistry springs = b.context().getBean("userRegistry", SimpUserRegistry.class);
+        for (SimpUserRegistry users : List.of(springs, a.users(), b.users())) {
+            Await.until(
+                    "it is listed", () -> !users.findSubscriptions(each -> true).isEmpty());
+
+            assertThat(users.getUser("ann"))
+                    .hasToString(
+                            "name=ann, sessions={%1$s=id=%1$s, subscriptions={0=destination=/topic/end}}", ann.id());
+        }
     }
 
     @Test
