@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -83,6 +84,19 @@ class GrapevineStompAutoConfiguration {
     @ConditionalOnBean(name = {"userRegistry", "subProtocolWebSocketHandler"})
     @Import({ManagedNode.class, SessionDirectory.class, StompSender.class})
     static class Broker {
+
+        /** The application's primary registry wins. If it wraps an injected one, it gets ours rather than Spring's. */
+        @Bean
+        static BeanFactoryPostProcessor grapevineUserRegistryPrecedence() {
+            return beans -> {
+                if (Stream.of(beans.getBeanNamesForType(SimpUserRegistry.class, true, false))
+                        .filter(name -> !name.equals("grapevineUserRegistry") && beans.containsBeanDefinition(name))
+                        .anyMatch(name -> beans.getBeanDefinition(name).isPrimary())) {
+                    beans.getBeanDefinition("grapevineUserRegistry").setPrimary(false);
+                    beans.getBeanDefinition("userRegistry").setFallback(true);
+                }
+            };
+        }
 
         /** A relay that broadcasts its registry requires Spring's own type. */
         @Bean

@@ -9,6 +9,7 @@ import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -17,7 +18,9 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.assertj.AssertableWebApplicationContext;
 import org.springframework.boot.test.context.runner.ContextConsumer;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
 import org.springframework.messaging.simp.SimpMessageHeaderAccessor;
 import org.springframework.messaging.simp.SimpMessagingTemplate;
@@ -30,6 +33,7 @@ import org.springframework.messaging.support.MessageBuilder;
 import org.springframework.web.socket.config.annotation.EnableWebSocketMessageBroker;
 import org.springframework.web.socket.config.annotation.StompEndpointRegistry;
 import org.springframework.web.socket.config.annotation.WebSocketMessageBrokerConfigurer;
+import org.springframework.web.socket.messaging.DefaultSimpUserRegistry;
 
 /** When the adapter applies. Spring's WebSocket configuration needs Tomcat's class path, but no server runs. */
 @NullMarked
@@ -131,6 +135,34 @@ class StompConfigurationTomcatTest {
                             assertThat(context.getBean(SimpUserRegistry.class)).isInstanceOf(ClusterUserRegistry.class);
                         }))
                 .isEmpty();
+    }
+
+    @Test
+    void theApplicationsPrimaryRegistryWinsAndCanWrapTheClusters() {
+        enabled.withUserConfiguration(Broker.class, Wrapping.class).run(context -> {
+            assertThat(context.getBean(SimpUserRegistry.class)).isSameAs(context.getBean("wrapper"));
+            assertThat(context.getBean(Wrapping.class).wrapped).isSameAs(context.getBean("grapevineUserRegistry"));
+        });
+    }
+
+    @Test
+    void aRegistryThatIsNotPrimaryLeavesTheClustersInPlace() {
+        enabled.withUserConfiguration(Broker.class)
+                .withBean("other", SimpUserRegistry.class, DefaultSimpUserRegistry::new)
+                .run(context ->
+                        assertThat(context.getBean(SimpUserRegistry.class)).isInstanceOf(ClusterUserRegistry.class));
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    static class Wrapping {
+        @Nullable SimpUserRegistry wrapped;
+
+        @Bean
+        @Primary
+        SimpUserRegistry wrapper(SimpUserRegistry delegate) {
+            wrapped = delegate;
+            return new DefaultSimpUserRegistry();
+        }
     }
 
     @Configuration(proxyBeanMethods = false)

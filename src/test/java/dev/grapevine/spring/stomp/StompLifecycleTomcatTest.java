@@ -17,15 +17,19 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.annotation.Primary;
 import org.springframework.context.event.EventListener;
 import org.springframework.messaging.simp.SimpMessageHeaderAccessor;
 import org.springframework.messaging.simp.SimpMessagingTemplate;
 import org.springframework.messaging.simp.broker.BrokerAvailabilityEvent;
+import org.springframework.messaging.simp.user.SimpUserRegistry;
 import org.springframework.messaging.simp.user.UserDestinationResolver;
 import org.springframework.messaging.simp.user.UserDestinationResult;
 import org.springframework.messaging.support.MessageBuilder;
+import org.springframework.web.socket.messaging.DefaultSimpUserRegistry;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 
@@ -186,6 +190,34 @@ class StompLifecycleTomcatTest {
             template.convertAndSend(ROOM, "available: " + event.isBrokerAvailable());
         }
     }
+
+    @Test
+    @Tag("ci")
+    @Tag("real-time")
+    void messagesReachUsersOfEveryInstanceThroughTheApplicationsOwnRegistry() {
+        StompInstance a = start(null, List.of(OwnRegistry.class));
+        StompInstance b = start(a, List.of(OwnRegistry.class));
+        ChatClient here = connect(a, "ann", ROOM, "/user/queue/replies");
+        ChatClient there = connect(b, "ann", ROOM, "/user/queue/replies");
+
+        a.template().convertAndSendToUser("ann", "/queue/replies", "hello");
+        SimpMessageHeaderAccessor unlisted = SimpMessageHeaderAccessor.create();
+        unlisted.setSessionId(there.id());
+        unlisted.setLeaveMutable(true);
+        a.template().convertAndSendToUser("ann", "/queue/replies", "unlisted", unlisted.getMessageHeaders());
+        a.template().convertAndSend(ROOM, "end");
+
+        assertThat(here.untilEnd()).containsExactly("hello", "unlisted");
+        assertThat(there.untilEnd()).containsExactly("hello", "unlisted");
+        assertThat(a.users()).isInstanceOf(OwnRegistry.class);
+        SimpUserRegistry cluster = a.context().getBean("grapevineUserRegistry", SimpUserRegistry.class);
+        Await.until(
+                "both sessions are listed",
+                () -> cluster.findSubscriptions(each -> true).size() == 4);
+    }
+
+    @Primary
+    static final class OwnRegistry extends DefaultSimpUserRegistry {}
 
     @Test
     void aCustomUserPrefixWorksWithDotsAndAPreservedReceiveOrder() {
