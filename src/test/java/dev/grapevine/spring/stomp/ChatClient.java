@@ -85,9 +85,14 @@ final class ChatClient implements StompFrameHandler, AutoCloseable {
         return id;
     }
 
-    /** Subscribes, and waits until the broker knows, since the simple broker sends no receipts. */
     StompSession.Subscription subscribe(String destination) {
-        StompSession.Subscription subscription = session.subscribe(destination, this);
+        return subscribe(destination, new StompHeaders());
+    }
+
+    /** Subscribes, and waits until the broker knows, since the simple broker sends no receipts. */
+    StompSession.Subscription subscribe(String destination, StompHeaders frame) {
+        frame.setDestination(destination);
+        StompSession.Subscription subscription = session.subscribe(frame, this);
         SimpMessageHeaderAccessor probe = SimpMessageHeaderAccessor.create(SimpMessageType.SUBSCRIBE);
         probe.setSessionId(id);
         probe.setDestination(destination);
@@ -101,7 +106,7 @@ final class ChatClient implements StompFrameHandler, AutoCloseable {
                         : user.getTargetDestinations().iterator().next());
         Await.until("subscribed to " + destination, () -> instance.broker()
                 .getSubscriptionRegistry()
-                .findSubscriptions(MessageBuilder.createMessage("", headers.toMessageHeaders()))
+                .findSubscriptions(MessageBuilder.createMessage("", headers.getMessageHeaders()))
                 .getOrDefault(id, List.of())
                 .contains(subscription.getSubscriptionId()));
         return subscription;

@@ -117,6 +117,28 @@ class StompBrokerTomcatTest {
     }
 
     @Test
+    void selectorsOnOtherInstancesSeeOnlyNativeHeaders() {
+        ChatClient here = connect(a, null);
+        ChatClient there = connect(b, null);
+        for (ChatClient client : List.of(here, there)) {
+            StompHeaders frame = new StompHeaders();
+            // The second half admits the message with which the client probes its subscription.
+            frame.add("selector", "headers.colour == 'red' or headers.shape == null");
+            client.subscribe(ROOM, frame);
+        }
+        SimpMessageHeaderAccessor headers = SimpMessageHeaderAccessor.create();
+        headers.setHeader("colour", "red");
+        headers.setNativeHeader("shape", "round");
+
+        a.template().convertAndSend(ROOM, "native", Map.of("colour", "red", "shape", "round"));
+        a.template().convertAndSend(ROOM, "not native", headers.getMessageHeaders());
+        end();
+
+        assertThat(here.untilEnd()).containsExactly("native", "not native");
+        assertThat(there.untilEnd()).containsExactly("native");
+    }
+
+    @Test
     void sendToUserReachesEachSessionOfThatUserOnce() {
         ChatClient here = connect(a, "shop/ann", REPLIES);
         ChatClient there = connect(b, "shop/ann", REPLIES);

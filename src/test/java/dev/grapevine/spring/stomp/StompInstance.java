@@ -150,7 +150,7 @@ record StompInstance(ConfigurableApplicationContext context) implements AutoClos
                 registry.setUserDestinationPrefix("/private").setPathMatcher(new AntPathMatcher("."));
                 registry.enableSimpleBroker("topic.", "queue.");
             } else {
-                registry.enableSimpleBroker("/topic", "/queue");
+                registry.enableSimpleBroker("/topic", "/queue").setSelectorHeaderName("selector");
             }
         }
     }
