@@ -23,6 +23,7 @@ import org.jspecify.annotations.NullMarked;
 public final class SessionPeersBenchmark {
 
     private static final int MEMBERS = 3;
+    private static final List<String> HEAP = List.of("-Xms1280m", "-Xmx1280m");
     private static final List<String> OPERATIONS = List.of("read", "write", "login");
 
     private SessionPeersBenchmark() {}
@@ -30,7 +31,8 @@ public final class SessionPeersBenchmark {
     /**
      * Runs the comparison.
      *
-     * @param args {@code --name value} pairs; {@code --redis} names the server's program if it is not on the PATH
+     * @param args {@code --name value} pairs; {@code --redis} names the server's program if it is not on the PATH, and
+     *     {@code --baseline} another build of Grapevine to compare with instead
      * @throws Exception if a process fails
      */
     public static void main(String[] args) throws Exception {
@@ -42,8 +44,12 @@ public final class SessionPeersBenchmark {
         RedisFanout.startServer(Placement.of(redis, 0, 0));
         List<Host> hosts = new ArrayList<>();
         try {
-            List<Integer> grapevine = start(true, redis, hosts);
-            compare(List.of(grapevine, start(false, redis, hosts)), arguments);
+            List<Integer> grapevine = start(true, HEAP, redis, hosts);
+            String baseline = arguments.text("baseline", "");
+            List<Integer> peer = baseline.isEmpty()
+                    ? start(false, HEAP, redis, hosts)
+                    : start(true, Host.withBaseline(HEAP, baseline), redis, hosts);
+            compare(List.of(grapevine, peer), baseline.isEmpty() ? "Redis" : "Baseline", arguments);
             hosts.subList(MEMBERS, hosts.size()).forEach(Host::terminate);
             measureHeap(hosts.subList(0, MEMBERS), grapevine, arguments.number("logins", 100_000));
         } finally {
@@ -51,12 +57,12 @@ public final class SessionPeersBenchmark {
         }
     }
 
-    private static List<Integer> start(boolean isGrapevine, String redis, List<Host> hosts) throws IOException {
+    private static List<Integer> start(boolean isGrapevine, List<String> options, String redis, List<Host> hosts)
+            throws IOException {
         String members = FanoutCluster.freePorts(MEMBERS);
         List<Integer> ports = new ArrayList<>();
         for (int i = 0; i < MEMBERS; i++) {
-            Host host = new Host(
-                    List.of("-Xms1280m", "-Xmx1280m"), SessionHost.class, "" + isGrapevine, members, "" + i, redis);
+            Host host = new Host(options, SessionHost.class, "" + isGrapevine, members, "" + i, redis);
             hosts.add(host);
             host.answer();
             ports.add(Integer.parseInt(host.ask("port")));
@@ -64,7 +70,7 @@ public final class SessionPeersBenchmark {
         return ports;
     }
 
-    private static void compare(List<List<Integer>> systems, Arguments arguments) {
+    private static void compare(List<List<Integer>> systems, String peerName, Arguments arguments) {
         List<Samples> cells =
                 Stream.generate(Samples::new).limit(3L * OPERATIONS.size()).toList();
         for (int round = -arguments.number("warmups", 45); round < arguments.number("rounds", 7); round++) {
@@ -78,7 +84,7 @@ public final class SessionPeersBenchmark {
                 }
             }
         }
-        System.out.printf("%n| Median latency, ms | Grapevine | Redis | Ratio |%n|---|---|---|---|%n");
+        System.out.printf("%n| Median latency, ms | Grapevine | %s | Ratio |%n|---|---|---|---|%n", peerName);
         for (int row = 0; row < OPERATIONS.size(); row++) {
             System.out.printf(
                     "| %s | %s | %s | %s |%n",
