@@ -44,6 +44,7 @@ import org.springframework.session.config.annotation.web.server.EnableSpringWebS
 import org.springframework.session.web.http.CookieSerializer;
 import org.springframework.session.web.http.HttpSessionIdResolver;
 import org.springframework.util.unit.DataSize;
+import org.springframework.web.context.WebApplicationContext;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
@@ -124,8 +125,8 @@ class GrapevineSessionAutoConfiguration {
             if (!sessions.trustedNetwork() && !beans.containsBean("grapevineSimulatedNode")) {
                 NetworkCheck.verify(node, properties);
             }
-            boolean isServlet = beans.containsBean("grapevineSessionUnavailableFilter");
-            if (SessionEventPublisher.hasListener(beans) || (isServlet && Mvc.hasListener(beans))) {
+            if (SessionEventPublisher.hasListener(beans)
+                    || (beans instanceof WebApplicationContext && Mvc.hasListener(beans))) {
                 store.start(events, timer);
             } else {
                 store.start();
