@@ -40,7 +40,9 @@ final class AttributeSerializer implements Codec<Object> {
             kotlin.text.* kotlin.time.* kotlin.uuid.* org.hibernate.collection.spi.* org.hibernate.proxy.**
             com.google.common.collect.* com.google.common.primitives.* com.google.common.base.Absent
             com.google.common.base.Optional com.google.common.base.Present javax.sql.rowset.serial.SerialBlob
-            com.fasterxml.jackson.databind.node.NodeSerialization tools.jackson.databind.node.NodeSerialization""";
+            com.fasterxml.jackson.databind.node.NodeSerialization tools.jackson.databind.node.NodeSerialization
+            java.net.SocketAddress reactor.util.function.* java.beans.PropertyChangeSupport org.slf4j.**
+            ch.qos.logback.classic.Logger org.apache.catalina.util.ParameterMap org.apache.catalina.realm.GenericPrincipal*""";
 
     /** A link between two entities takes up to four levels. A thread's default stack holds little more. */
     private static final int MAX_DEPTH = 500;

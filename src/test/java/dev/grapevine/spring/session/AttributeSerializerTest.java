@@ -15,6 +15,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.math.BigDecimal;
 import java.net.ConnectException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.security.KeyPairGenerator;
@@ -54,11 +55,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.security.authentication.InternalAuthenticationServiceException;
 import org.springframework.transaction.jta.JtaTransactionObject;
 import org.springframework.web.servlet.FlashMap;
+import reactor.util.function.Tuples;
 import tools.jackson.databind.json.JsonMapper;
 
 @NullMarked
@@ -114,6 +117,9 @@ class AttributeSerializerTest {
                 new QName("a"),
                 DatatypeFactory.newInstance().newDuration(5),
                 long.class,
+                InetSocketAddress.createUnresolved("orders", 80),
+                Tuples.of(1, "a"),
+                LoggerFactory.getLogger("cart"),
                 new Pair<>(1, "a"),
                 JsonMapper.shared().readTree("{\"a\":[1,null]}"));
     }
