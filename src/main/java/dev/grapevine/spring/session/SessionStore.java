@@ -215,13 +215,7 @@ final class SessionStore {
         Function<@Nullable SessionFamily, @Nullable SessionFamily> apply =
                 family -> SessionFamily.apply(family, change, clock.getAsLong());
         if (change.changesOnlyAccessTime()) {
-            // The next request tries again, so a failure need not fail this one.
-            return !needsAccessTime(key, change)
-                    ? Mono.empty()
-                    : write(local, key, apply)
-                            .doOnNext(family -> session.saved(change))
-                            .onErrorComplete()
-                            .then();
+            return saveAccessTime(session, change, write(local, key, apply));
         }
         return orUnavailable(
                         write(change.isLogout() ? local : visible, key, family -> admit(family, apply.apply(family))))
@@ -232,10 +226,20 @@ final class SessionStore {
     }
 
     /** Most requests need no write: only those after a while, and those that change which login was used last. */
-    private boolean needsAccessTime(String key, SessionChange change) {
+    private Mono<Void> saveAccessTime(ClusterSession session, SessionChange change, Mono<SessionFamily> write) {
+        // The next request tries again, so a failure need not fail this one.
+        Mono<Void> saved = write.doOnNext(family -> session.saved(change))
+                .onErrorComplete()
+                .then();
         long lag = change.accessed() - change.base().accessed();
+        if (lag > change.base().accessInterval()) {
+            return saved;
+        }
         String principal = lag > LOGIN_ORDER_MILLIS ? change.base().principal() : null;
-        return lag > change.base().accessInterval() || (principal != null && index.hasLaterLogin(principal, key));
+        if (principal != null && index.hasLaterLogin(principal, SessionIds.key(change.id()))) {
+            saved.subscribe(); // the session does not depend on it, so the request need not wait
+        }
+        return Mono.empty();
     }
 
     /** Refuses growth that evictions cannot make room for. A logout is never refused. */
