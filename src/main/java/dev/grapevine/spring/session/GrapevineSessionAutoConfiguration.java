@@ -120,7 +120,7 @@ class GrapevineSessionAutoConfiguration {
             ApplicationContext beans) {
         Scheduler timer = scheduler.getIfAvailable(() -> pools.scheduler("grapevine-sessions-", 1));
         SessionEventPublisher events =
-                new SessionEventPublisher(beans, store, pools.scheduler("grapevine-session-events-", 1));
+                new SessionEventPublisher(beans, store, pools.scheduler("grapevine-session-events-", 32));
         Mono<Void> start = Mono.fromRunnable(() -> {
             if (!sessions.trustedNetwork() && !beans.containsBean("grapevineSimulatedNode")) {
                 NetworkCheck.verify(node, properties);
@@ -132,7 +132,7 @@ class GrapevineSessionAutoConfiguration {
                 store.start();
             }
         });
-        return GrapevineLifecycle.companion("sessions", start, Mono.empty());
+        return GrapevineLifecycle.companion("sessions", start, events.drain());
     }
 
     @Configuration(proxyBeanMethods = false)

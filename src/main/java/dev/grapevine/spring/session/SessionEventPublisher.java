@@ -4,6 +4,10 @@ import dev.grapevine.spring.session.SessionEvents.Event;
 import dev.grapevine.spring.session.SessionTracker.Transition;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -21,22 +25,25 @@ import org.springframework.session.events.SessionCreatedEvent;
 import org.springframework.session.events.SessionDeletedEvent;
 import org.springframework.session.events.SessionExpiredEvent;
 import org.springframework.session.web.http.SessionEventHttpSessionListenerAdapter;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
-/** Publishes Spring Session's events in order, on a thread where a slow listener delays no request. */
+/** Publishes Spring Session's events on a pool, in order for each session. A slow listener delays no request. */
 final class SessionEventPublisher implements Consumer<Transition> {
 
     private static final Logger LOG = LoggerFactory.getLogger(SessionEventPublisher.class);
+    private static final int DRAIN_SECONDS = 5;
 
     private final ApplicationContext context;
     private final SessionStore store;
-    private final Scheduler thread;
+    private final Scheduler threads;
+    private final Map<String, CompletableFuture<?>> lastPendingByKey = new ConcurrentHashMap<>();
     private final AtomicLong pendingBytes = new AtomicLong();
 
-    SessionEventPublisher(ApplicationContext context, SessionStore store, Scheduler thread) {
+    SessionEventPublisher(ApplicationContext context, SessionStore store, Scheduler threads) {
         this.context = context;
         this.store = store;
-        this.thread = thread;
+        this.threads = threads;
     }
 
     /** Returns whether the application has a listener for session events, other than an {@code HttpSessionListener}. */
@@ -63,17 +70,37 @@ final class SessionEventPublisher implements Consumer<Transition> {
 
     /** The backlog may hold as much as the sessions themselves, since all of them can expire together. */
     @Override
-    public void accept(Transition transition) {
+    public synchronized void accept(Transition transition) {
         long bytes = SessionFamily.ENTRY_BYTES + transition.session().size();
         if (pendingBytes.get() > store.maxBytes()) {
             store.events().report(Event.UNPUBLISHED, "Dropping session events, because a listener is too slow");
             return;
         }
         pendingBytes.addAndGet(bytes);
-        thread.schedule(() -> {
+        String key = SessionIds.key(transition.session().id());
+        CompletableFuture<?> published = lastPendingByKey
+                .getOrDefault(key, CompletableFuture.completedFuture(null))
+                .thenRunAsync(() -> publish(transition), threads::schedule)
+                .exceptionally(failure -> {
+                    LOG.error("A listener failed at the session event {}", transition.kind(), failure.getCause());
+                    return null;
+                });
+        lastPendingByKey.put(key, published);
+        var unused = published.thenRun(() -> {
+            lastPendingByKey.remove(key, published);
             pendingBytes.addAndGet(-bytes);
-            publish(transition);
         });
+    }
+
+    /** Waits for the backlog, while the listeners' beans still exist. */
+    Mono<Void> drain() {
+        return Mono.fromFuture(
+                        () -> CompletableFuture.allOf(lastPendingByKey.values().toArray(CompletableFuture[]::new))
+                                .orTimeout(DRAIN_SECONDS, TimeUnit.SECONDS))
+                .doOnError(late -> LOG.warn(
+                        "Stopping before the listeners have handled the events of {} sessions",
+                        lastPendingByKey.size()))
+                .onErrorComplete();
     }
 
     private void publish(Transition transition) {
@@ -84,10 +111,6 @@ final class SessionEventPublisher implements Consumer<Transition> {
                     case DELETED -> new SessionDeletedEvent(this, session);
                     case EXPIRED -> new SessionExpiredEvent(this, session);
                 };
-        try {
-            context.publishEvent(event);
-        } catch (RuntimeException failure) {
-            LOG.error("A listener of {} failed", event.getClass().getSimpleName(), failure);
-        }
+        context.publishEvent(event);
     }
 }

@@ -10,6 +10,7 @@ import dev.grapevine.spring.session.SessionTracker.Transition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,13 +78,13 @@ class SessionEventPublisherTest {
 
         @EventListener
         void on(AbstractSessionEvent event) {
-            seen.add(event.getClass().getSimpleName() + " " + event.getSessionId());
+            seen.add(event.getClass().getSimpleName());
             throw new IllegalStateException("The database is down");
         }
     }
 
     private static Transition transition(Kind kind, String id) {
-        return new Transition(kind, new StoredSession(id, 1, 1, new TreeMap<>()), 0);
+        return new Transition(kind, new StoredSession(id.repeat(12), 1, 1, new TreeMap<>()), 0);
     }
 
     private static SessionStore store() {
@@ -107,9 +108,31 @@ class SessionEventPublisherTest {
                     .forEach(kind -> publisher.accept(transition(kind, "secret"))));
 
             assertThat(context.getBean(Failing.class).seen)
-                    .containsExactly(
-                            "SessionCreatedEvent secret", "SessionDeletedEvent secret", "SessionExpiredEvent secret");
+                    .containsExactly("SessionCreatedEvent", "SessionDeletedEvent", "SessionExpiredEvent");
             assertThat(log).hasSize(3).noneMatch(line -> line.contains("secret"));
+        }
+    }
+
+    @Test
+    void anEventWaitsOnlyForThoseOfItsOwnSessionAndAStopWaitsForAll() {
+        List<Runnable> started = new ArrayList<>();
+        try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext(Failing.class)) {
+            SessionEventPublisher publisher =
+                    new SessionEventPublisher(context, store(), Schedulers.fromExecutor(started::add));
+            publisher.accept(transition(Kind.CREATED, "slow"));
+            publisher.accept(transition(Kind.EXPIRED, "slow"));
+            publisher.accept(transition(Kind.DELETED, "other"));
+            CompletableFuture<Void> drained = publisher.drain().toFuture();
+            assertThat(started).hasSize(2);
+
+            started.get(1).run();
+            started.get(0).run();
+            assertThat(drained).isNotDone();
+            started.get(2).run();
+
+            assertThat(drained).isCompleted();
+            assertThat(context.getBean(Failing.class).seen)
+                    .containsExactly("SessionDeletedEvent", "SessionCreatedEvent", "SessionExpiredEvent");
         }
     }
 
@@ -121,7 +144,7 @@ class SessionEventPublisherTest {
             SessionEventPublisher publisher =
                     new SessionEventPublisher(context, store, Schedulers.fromExecutor(backlog::add));
             for (int i = 0; i < 1_000; i++) {
-                publisher.accept(transition(Kind.CREATED, "id" + i));
+                publisher.accept(transition(Kind.CREATED, Integer.toString(1_000 + i)));
             }
             int accepted = backlog.size();
             assertThat(accepted).isBetween(100, LIMIT / SessionFamily.ENTRY_BYTES);
