@@ -132,7 +132,7 @@ class GrapevineSessionAutoConfiguration {
                 store.start();
             }
         });
-        return GrapevineLifecycle.companion("sessions", start, events.drain());
+        return GrapevineLifecycle.companion("sessions", start, events.drain(timer));
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -2,12 +2,12 @@ package dev.grapevine.spring.session;
 
 import dev.grapevine.spring.session.SessionEvents.Event;
 import dev.grapevine.spring.session.SessionTracker.Transition;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -32,7 +32,7 @@ import reactor.core.scheduler.Scheduler;
 final class SessionEventPublisher implements Consumer<Transition> {
 
     private static final Logger LOG = LoggerFactory.getLogger(SessionEventPublisher.class);
-    private static final int DRAIN_SECONDS = 5;
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(5);
 
     private final ApplicationContext context;
     private final SessionStore store;
@@ -93,10 +93,10 @@ final class SessionEventPublisher implements Consumer<Transition> {
     }
 
     /** Waits for the backlog, while the listeners' beans still exist. */
-    Mono<Void> drain() {
+    Mono<Void> drain(Scheduler timer) {
         return Mono.fromFuture(
-                        () -> CompletableFuture.allOf(lastPendingByKey.values().toArray(CompletableFuture[]::new))
-                                .orTimeout(DRAIN_SECONDS, TimeUnit.SECONDS))
+                        () -> CompletableFuture.allOf(lastPendingByKey.values().toArray(CompletableFuture[]::new)))
+                .timeout(DRAIN_TIMEOUT, timer)
                 .doOnError(late -> LOG.warn(
                         "Stopping before the listeners have handled the events of {} sessions",
                         lastPendingByKey.size()))

@@ -7,6 +7,7 @@ import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.spring.session.SessionEvents.Event;
 import dev.grapevine.spring.session.SessionTracker.Kind;
 import dev.grapevine.spring.session.SessionTracker.Transition;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -29,6 +30,7 @@ import org.springframework.session.events.SessionDestroyedEvent;
 import org.springframework.session.events.SessionExpiredEvent;
 import org.springframework.session.web.http.SessionEventHttpSessionListenerAdapter;
 import reactor.core.scheduler.Schedulers;
+import reactor.test.scheduler.VirtualTimeScheduler;
 
 @NullMarked
 class SessionEventPublisherTest {
@@ -122,7 +124,8 @@ class SessionEventPublisherTest {
             publisher.accept(transition(Kind.CREATED, "slow"));
             publisher.accept(transition(Kind.EXPIRED, "slow"));
             publisher.accept(transition(Kind.DELETED, "other"));
-            CompletableFuture<Void> drained = publisher.drain().toFuture();
+            CompletableFuture<Void> drained =
+                    publisher.drain(VirtualTimeScheduler.create()).toFuture();
             assertThat(started).hasSize(2);
 
             started.get(1).run();
@@ -133,6 +136,23 @@ class SessionEventPublisherTest {
             assertThat(drained).isCompleted();
             assertThat(context.getBean(Failing.class).seen)
                     .containsExactly("SessionDeletedEvent", "SessionCreatedEvent", "SessionExpiredEvent");
+        }
+    }
+
+    @Test
+    void aStopGivesUpOnAHangingListenerWithAWarning() {
+        VirtualTimeScheduler timer = VirtualTimeScheduler.create();
+        try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext(Annotated.class)) {
+            SessionEventPublisher publisher =
+                    new SessionEventPublisher(context, store(), Schedulers.fromExecutor(neverRun -> {}));
+            publisher.accept(transition(Kind.CREATED, "hanging"));
+            CompletableFuture<Void> drained = publisher.drain(timer).toFuture();
+
+            List<String> log = LogLines.of(
+                    SessionEventPublisher.class.getName(), () -> timer.advanceTimeBy(Duration.ofSeconds(5)));
+
+            assertThat(drained).isCompleted();
+            assertThat(log).singleElement().asString().contains("events of 1 sessions");
         }
     }
 
