@@ -2,6 +2,7 @@ package dev.grapevine;
 
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.lease.HeldLease;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
@@ -14,6 +15,7 @@ import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
+import dev.grapevine.queue.QueueAdmin;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
@@ -295,6 +297,17 @@ final class DefaultGrapevine implements Grapevine {
                     "Cannot compute " + rule + ": expectedMembers (grapevine.expected-members) is not set");
         }
         return leases.leases(rule);
+    }
+
+    @Override
+    public List<HeldLease> heldLeases() {
+        return leases.held();
+    }
+
+    @Override
+    public QueueAdmin queueAdmin(String name) {
+        HandleRegistry.checkName("queue", name);
+        return calls.queueAdmin(name);
     }
 
     @Override

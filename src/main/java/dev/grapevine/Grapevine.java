@@ -1,6 +1,7 @@
 package dev.grapevine;
 
 import dev.grapevine.codec.Codec;
+import dev.grapevine.lease.HeldLease;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
@@ -11,6 +12,7 @@ import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
+import dev.grapevine.queue.QueueAdmin;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
@@ -577,6 +579,27 @@ public interface Grapevine extends AutoCloseable {
      */
     default Leases leases(Replicas rule) {
         throw new UnsupportedOperationException(getClass().getName() + " does not support leases");
+    }
+
+    /**
+     * Lists the locks and leaders of the whole cluster. It scans this member's replica on the calling thread, and may
+     * miss a lock in its first milliseconds.
+     *
+     * @return the held leases, oldest first
+     */
+    default List<HeldLease> heldLeases() {
+        return List.of();
+    }
+
+    /**
+     * Returns a handle that lists and repairs a queue's enqueued jobs, whether or not this member has opened the queue.
+     *
+     * @param name the name of the queue
+     * @return the handle
+     * @throws IllegalArgumentException if the name is invalid
+     */
+    default QueueAdmin queueAdmin(String name) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support work queues");
     }
 
     /** {@return the counts of each queue that holds enqueued jobs or dead letters, open here or not, sorted by name} */

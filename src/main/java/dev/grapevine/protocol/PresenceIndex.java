@@ -34,6 +34,9 @@ public final class PresenceIndex<T> {
 
     record Change(Origin member, Bytes item, boolean isAdded) {}
 
+    /** @hidden */
+    public record Count(Origin member, String item, long value) {}
+
     final String store;
     private final Bytes prefix;
     private final int itemOffset;
@@ -108,15 +111,34 @@ public final class PresenceIndex<T> {
     /** Returns the sums of the present members' counts, by the item's text. */
     public Map<String, Long> sums(SortedTree<Siblings> entries) {
         Map<String, Long> sums = new TreeMap<>();
-        entries.iterator(null).forEachRemaining(entry -> {
+        counts(entries).forEach(count -> sums.merge(count.item, count.value, Long::sum));
+        return sums;
+    }
+
+    /** Returns the present members' counts. Thread-safe. */
+    public List<Count> counts(SortedTree<Siblings> entries) {
+        List<Count> counts = new ArrayList<>();
+        for (var all = entries.iterator(prefix); all.hasNext(); ) {
+            Map.Entry<Bytes, Siblings> entry = all.next();
             Bytes key = entry.getKey();
             Bytes value = entry.getValue().winner().value();
-            if (hasItem(key) && value.length() == HEADER_BYTES + Long.BYTES) {
-                String item = key.slice(itemOffset, key.length() - itemOffset).utf8();
-                sums.merge(item, value.asByteBuffer().position(HEADER_BYTES).getLong(), Long::sum);
+            if (!key.startsWith(prefix)) {
+                break;
+            } else if (hasItem(key) && value.length() == HEADER_BYTES + Long.BYTES) {
+                long count = value.asByteBuffer().position(HEADER_BYTES).getLong();
+                counts.add(new Count(memberOf(key), itemOf(key).utf8(), count));
             }
-        });
-        return sums;
+        }
+        return counts;
+    }
+
+    private Origin memberOf(Bytes key) {
+        ByteBuffer in = key.asByteBuffer().position(prefix.length());
+        return new Origin(new MemberId(in.getLong(), in.getLong()), in.getLong());
+    }
+
+    private Bytes itemOf(Bytes key) {
+        return key.slice(itemOffset, key.length() - itemOffset);
     }
 
     /** Returns how the entries differ from those of the last call. */
@@ -129,9 +151,7 @@ public final class PresenceIndex<T> {
         entries.changesSince(known).forEachRemaining(change -> {
             Bytes key = change.key();
             if (hasItem(key) && (change.before() == null || change.after() == null)) {
-                ByteBuffer in = key.asByteBuffer().position(prefix.length());
-                Origin member = new Origin(new MemberId(in.getLong(), in.getLong()), in.getLong());
-                changes.add(new Change(member, key.slice(itemOffset, in.remaining()), change.after() != null));
+                changes.add(new Change(memberOf(key), itemOf(key), change.after() != null));
             }
         });
         known = entries;

@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 /** Stores what the {@link JobPolicy} decides after an attempt without success. */
 final class FailureRecorder {
 
+    /** In an outage all jobs carry an error. It does not count against the capacity, so it is kept short. */
+    private static final int BRIEF_CHARS = 120;
+
     private final JobIndex index;
     private final JobTable table;
     private final RandomGenerator random;
@@ -57,7 +60,8 @@ final class FailureRecorder {
             dueAt = departures.resumeAt();
             out.postponed(entry.queue.name.name(), JobFormat.idOf(entry.key), dueAt - now);
         }
-        table.update(entry, state.after(history, JobState.Phase.QUEUED, index.self, dueAt, ""));
+        String brief = error.length() <= BRIEF_CHARS ? error : error.substring(0, BRIEF_CHARS - 3) + "...";
+        table.update(entry, state.after(history, JobState.Phase.QUEUED, index.self, dueAt, brief));
     }
 
     private static String reason(JobPolicy.History history, Cause cause, String error) {

@@ -359,6 +359,11 @@ public final class JobCore {
         return workers.running();
     }
 
+    /** Returns when this member's workers received the attempts that have lasted a second, by {@code serial/attempt}. */
+    public Map<String, Long> longRuns(Time now) {
+        return workers.longRuns(now);
+    }
+
     /** Returns the counts of the queues that have changed since the last call. */
     public List<JobCounts> takeCounts() {
         return index.takeCounts();

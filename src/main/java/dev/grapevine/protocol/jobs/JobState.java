@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param attempts the number of attempts that have ended
  * @param failures those of them that failed, rather than being interrupted
  * @param crashes how many members in a row were lost while they were, or may have been, running the job
- * @param error the last failure of a dead letter; otherwise empty
+ * @param error the last failure, or empty. The index keeps only that of a dead letter
  */
 record JobState(
         Phase phase,

@@ -155,7 +155,7 @@ final class JobTable {
     }
 
     /** Returns the state that applies, or null if one is unreadable. A running attempt wins, and then the latest write. */
-    private static @Nullable JobState stateOf(StoredJob job, @Nullable Siblings states) {
+    static @Nullable JobState stateOf(StoredJob job, @Nullable Siblings states) {
         JobState chosen = null;
         for (Sibling sibling : states == null ? List.<Sibling>of() : states.latestFirst()) {
             JobState state = JobFormat.state(sibling.value());
@@ -180,12 +180,12 @@ final class JobTable {
     /** Writes a job, in place of any other with its id. */
     void add(Bytes key, StoredJob job) {
         JobEntry replaced = index.get(key);
+        Bytes value = JobFormat.encode(job);
+        out.write(key, value); // first, or a frame that ends here would revive a dead letter without its state
         if ((replaced != null && replaced.hasStoredState) || (!strays.isEmpty() && strays.remove(key) != null)) {
             out.write(JobFormat.withKind(key, JobFormat.STATE), null);
         }
         removeDuplicate(key);
-        Bytes value = JobFormat.encode(job);
-        out.write(key, value);
         index.put(key, value, job, job.initialState());
     }
 

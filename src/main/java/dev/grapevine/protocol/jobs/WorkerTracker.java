@@ -3,6 +3,7 @@ package dev.grapevine.protocol.jobs;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.frame.CallMessage.Status;
 import dev.grapevine.protocol.step.CallEvent.Cause;
+import dev.grapevine.protocol.step.Time;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -23,7 +24,12 @@ final class WorkerTracker {
     /** A run of this length is worth a write, and is no longer merely prefetched. */
     private static final long LONG_NANOS = 200_000_000L;
 
-    private record Run(Bytes key, long serial, int attempt, long startedAt) {}
+    /** Listing a shorter run would add much to the cost of its job. */
+    private static final long LISTED_NANOS = 1_000_000_000L;
+
+    private static final int MAX_LISTED = 1_024;
+
+    private record Run(Bytes key, long serial, int attempt, long startedAt, long wallMillis) {}
 
     private record Done(Run run, long removeAt) {}
 
@@ -59,8 +65,16 @@ final class WorkerTracker {
                 .collect(Collectors.groupingBy(run -> JobFormat.queueOf(run.key), TreeMap::new, Collectors.counting()));
     }
 
+    Map<String, Long> longRuns(Time now) {
+        return executions.values().stream()
+                .takeWhile(run -> now.nanos() - run.startedAt >= LISTED_NANOS)
+                .limit(MAX_LISTED)
+                .collect(Collectors.toMap(
+                        run -> run.serial + "/" + run.attempt, Run::wallMillis, Math::min, TreeMap::new));
+    }
+
     void started(long execution, Bytes key, long serial, int attempt) {
-        Run run = new Run(key, serial, attempt, index.now().nanos());
+        Run run = new Run(key, serial, attempt, index.now().nanos(), index.now().wallMillis());
         executions.put(execution, run);
         serials.merge(serial, 1, Integer::sum);
         if (!wasLastRunShort) {

@@ -9,6 +9,7 @@ import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.Lifecycle;
+import dev.grapevine.queue.QueueAdmin;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
@@ -134,6 +135,11 @@ public final class CallRuntime {
         StoredQueue<T> stored =
                 new StoredQueue<>(context, this::runningJobs, usage, state.name, codec, options, tracing);
         return new QueueView<>(context, handlers, (QueueState<T>) state, stored, codec, options, tracing);
+    }
+
+    public QueueAdmin queueAdmin(String name) {
+        activate();
+        return new DefaultQueueAdmin(context, this::runningJobs, new CallName(true, name));
     }
 
     /** Fails before the bind, because the caller may be the one that starts the node. */

@@ -270,7 +270,7 @@ public final class JobLoop {
         isSampling = false;
         if (!isClosed) {
             Map<String, Long> counts = core.running();
-            store.publishRunning(counts);
+            store.publishRunning(counts, core.longRuns(environment.now()));
             if (!counts.isEmpty()) {
                 sampleLater();
             }

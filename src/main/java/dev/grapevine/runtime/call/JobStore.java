@@ -2,6 +2,7 @@ package dev.grapevine.runtime.call;
 
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
+import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.jobs.JobCore;
 import dev.grapevine.protocol.step.Input;
 import java.util.List;
@@ -11,6 +12,9 @@ import reactor.core.publisher.Mono;
 
 /** The replicated store of enqueued jobs, and the node around it. Confined to the event loop, unless noted. */
 public interface JobStore {
+
+    /** An attempt that has been at its worker since a wall-clock time in milliseconds. */
+    record LongRun(Member worker, int attempt, long since) {}
 
     /** Thread-safe. */
     SortedTree<Siblings> entries();
@@ -41,8 +45,11 @@ public interface JobStore {
     /** Answers the other members until the node stops. */
     Mono<Void> run();
 
-    /** Publishes how many jobs this member's workers run, by queue. Must not be called within a step. */
-    void publishRunning(Map<String, Long> counts);
+    /** Publishes {@link JobCore#running} and {@link JobCore#longRuns}. Must not be called within a step. */
+    void publishRunning(Map<String, Long> counts, Map<String, Long> longRuns);
+
+    /** Returns the long runs of the present members, by the job's serial. Thread-safe. */
+    Map<Long, LongRun> longRuns();
 
     /** Emits how many jobs all workers run, by queue, and then each change. */
     Flux<Map<String, Long>> running();

@@ -151,7 +151,7 @@ final class QueueView<T> implements WorkQueue<T> {
 
     @Override
     public Mono<Boolean> cancel(String id) {
-        return stored.cancel(id);
+        return stored.admin.cancel(id);
     }
 
     @Override
@@ -166,12 +166,12 @@ final class QueueView<T> implements WorkQueue<T> {
 
     @Override
     public Mono<Boolean> retry(String id) {
-        return stored.retry(id);
+        return stored.admin.retry(id);
     }
 
     @Override
     public Mono<Boolean> drop(String id) {
-        return stored.drop(id);
+        return stored.admin.drop(id);
     }
 
     @Override

@@ -29,7 +29,6 @@ import java.util.Comparator;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +54,8 @@ final class StoredQueue<T> {
     private static final Duration BULK_POLL = Duration.ofMillis(20);
     private static final Duration BULK_TIMEOUT = Duration.ofMinutes(1);
 
+    final DefaultQueueAdmin admin;
+
     private final CallContext context;
     private final Supplier<JobLoop> loop;
     private final JobUsage usage;
@@ -74,6 +75,7 @@ final class StoredQueue<T> {
             Codec<T> codec,
             QueueOptions<T> options,
             GrapevineTracing tracing) {
+        this.admin = new DefaultQueueAdmin(context, loop, name);
         this.context = context;
         this.loop = loop;
         this.usage = usage;
@@ -129,40 +131,6 @@ final class StoredQueue<T> {
 
     private <R> Mono<R> onSignalThread(Mono<R> result) {
         return result.publishOn(Schedulers.fromExecutor(context.gateway().signals));
-    }
-
-    Mono<Boolean> cancel(String id) {
-        return change(id, (core, key) -> core.remove(key, false));
-    }
-
-    Mono<Boolean> drop(String id) {
-        return change(id, (core, key) -> core.remove(key, true));
-    }
-
-    Mono<Boolean> retry(String id) {
-        return change(id, JobCore::retry);
-    }
-
-    /** The job may be on its way to this member, and the change must reach its owner, whichever member that is. */
-    private Mono<Boolean> change(String id, BiPredicate<JobCore, Bytes> action) {
-        Objects.requireNonNull(id, "id");
-        return Mono.defer(() -> {
-            JobLoop running = loop.get();
-            Bytes key = JobFormat.key(name.name(), id);
-            Mono<Boolean> attempt = running.write(name.name(), 0, core -> action.test(core, key) ? true : null);
-            return running.agree()
-                    .then(attempt)
-                    .delayUntil(changed -> running.agree())
-                    .defaultIfEmpty(false)
-                    .onErrorMap(NotConfirmedException.class, error -> unconfirmed("The change of a job", error));
-        });
-    }
-
-    private NotConfirmedException unconfirmed(String subject, NotConfirmedException error) {
-        return new NotConfirmedException(
-                subject + " of " + name + " may take effect, but no second member has confirmed it",
-                error.confirmed(),
-                error.needed());
     }
 
     Flux<DeadJob<T>> deadJobs() {
@@ -301,7 +269,7 @@ final class StoredQueue<T> {
             });
             // The job to be replaced may have reached its worker ahead of its entry.
             Mono<String> accepted = replaced == 0 ? written : running.agree().then(written);
-            return accepted.onErrorMap(NotConfirmedException.class, error -> unconfirmed("A job", error));
+            return accepted.onErrorMap(NotConfirmedException.class, error -> admin.unconfirmed("A job", error));
         }
     }
 

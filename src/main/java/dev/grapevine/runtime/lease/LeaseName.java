@@ -2,6 +2,7 @@ package dev.grapevine.runtime.lease;
 
 import dev.grapevine.internal.LogSanitizer;
 import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /** A user's name within one of the name spaces. */
 record LeaseName(Kind kind, String name) {
@@ -35,6 +36,13 @@ record LeaseName(Kind kind, String name) {
     /** Returns the prefix of this name's keys. The length keeps {@code a} apart from {@code a/b}. */
     String prefix() {
         return kind.code + (name.length() + ":") + name + "/";
+    }
+
+    /** Returns the lock that has a {@link #prefix}, or null if it is that of anything else. */
+    static @Nullable LeaseName lockOf(String prefix) {
+        String name = prefix.substring(prefix.indexOf(':') + 1, Math.max(prefix.indexOf(':') + 1, prefix.length() - 1));
+        boolean isLock = !name.isBlank() && name.length() <= MAX_LENGTH && prefix.charAt(0) == Kind.LOCK.code;
+        return isLock ? new LeaseName(Kind.LOCK, name) : null;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.lease;
 
+import dev.grapevine.lease.HeldLease;
 import dev.grapevine.lease.LeaseUnavailableException;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.membership.Member;
@@ -175,6 +176,10 @@ public final class LeaseRuntime {
     /** Returns whether some member is known to hold a name, whether or not it is present. */
     boolean isHeld(LeaseName id) {
         return loop().flatMap(running -> running.otherHolder(id)).isPresent();
+    }
+
+    public List<HeldLease> held() {
+        return LeaseListing.of(node, this::isHeld);
     }
 
     Optional<Member> holder(LeaseName id) {

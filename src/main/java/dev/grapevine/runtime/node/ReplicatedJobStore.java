@@ -16,6 +16,7 @@ import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.runtime.store.ConfirmationTracker;
 import dev.grapevine.runtime.store.StoreView;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntUnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -46,12 +49,16 @@ final class ReplicatedJobStore implements JobStore {
     /** The prefix of the counts of running jobs. {@link DiskConfirmer} uses the next two. */
     private static final Bytes RUNNING = Bytes.wrap(new byte[] {0});
 
+    private static final Bytes LONG_RUNS = Bytes.wrap(new byte[] {3});
+    private static final Pattern LONG_RUN = Pattern.compile("(\\d{1,19})/(\\d{1,9})");
+
     private final NodeComponents node;
     private final Scheduler eventLoop;
     private final StoreView view;
     private final DiskConfirmer disks;
     private final StoreView workers;
     private final PresenceIndex<String> running;
+    private final PresenceIndex<String> longRuns;
 
     private List<Member> members = List.of();
     private Set<Origin> origins = Set.of();
@@ -65,6 +72,7 @@ final class ReplicatedJobStore implements JobStore {
         this.disks = new DiskConfirmer(node, self, eventLoop);
         this.workers = node.views().stores().of(JobFormat.WORKERS);
         this.running = new PresenceIndex<>(JobFormat.WORKERS, RUNNING, self, Bytes::utf8);
+        this.longRuns = new PresenceIndex<>(JobFormat.WORKERS, LONG_RUNS, self, Bytes::utf8);
     }
 
     @Override
@@ -145,8 +153,26 @@ final class ReplicatedJobStore implements JobStore {
     }
 
     @Override
-    public void publishRunning(Map<String, Long> counts) {
+    public void publishRunning(Map<String, Long> counts, Map<String, Long> starts) {
         running.publish(counts, node.commands()::accept);
+        longRuns.publish(starts, node.commands()::accept);
+    }
+
+    @Override
+    public Map<Long, LongRun> longRuns() {
+        Map<Origin, Member> present = new HashMap<>();
+        node.views().members().members().forEach(member -> present.put(member.origin(), member));
+        Map<Long, LongRun> runs = new HashMap<>();
+        for (PresenceIndex.Count run : longRuns.counts(workers.entries())) {
+            Member worker = present.get(run.member());
+            Matcher item = LONG_RUN.matcher(run.item());
+            if (worker != null && item.matches()) {
+                runs.put(
+                        Long.parseUnsignedLong(item.group(1)),
+                        new LongRun(worker, Integer.parseInt(item.group(2)), run.value()));
+            }
+        }
+        return runs;
     }
 
     @Override

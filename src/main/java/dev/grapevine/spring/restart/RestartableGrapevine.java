@@ -2,6 +2,7 @@ package dev.grapevine.spring.restart;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.lease.HeldLease;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
@@ -13,6 +14,7 @@ import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
+import dev.grapevine.queue.QueueAdmin;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
@@ -288,6 +290,16 @@ public final class RestartableGrapevine implements Grapevine {
     @Override
     public Leases leases(Replicas rule) {
         return new RestartableLeases(open(now -> leaseDefaults.apply(now.leases(rule))));
+    }
+
+    @Override
+    public List<HeldLease> heldLeases() {
+        return node.heldLeases();
+    }
+
+    @Override
+    public QueueAdmin queueAdmin(String name) {
+        return new RestartableQueueAdmin(new NodeScoped<>(() -> node, now -> now.queueAdmin(name)));
     }
 
     @Override

@@ -10,6 +10,7 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.queue.PreparedJob;
+import dev.grapevine.queue.QueueAdmin;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.KeyedCounters;
@@ -50,6 +51,7 @@ class RestartableTest {
             Map.entry(RequestService.class, RestartableService.class),
             Map.entry(Service.class, RestartableService.class),
             Map.entry(WorkQueue.class, RestartableQueue.class),
+            Map.entry(QueueAdmin.class, RestartableQueueAdmin.class),
             Map.entry(Leases.class, RestartableLeases.class),
             Map.entry(ReplicatedMap.class, RestartableMap.class),
             Map.entry(ReplicatedSet.class, RestartableType.OfSet.class),
