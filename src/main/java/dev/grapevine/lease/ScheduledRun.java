@@ -33,6 +33,11 @@ public interface ScheduledRun {
         return Optional.empty();
     }
 
+    /** {@return how many runs have failed since the last success, on any member, including this run if it has failed} */
+    default int failures() {
+        return status() == Status.FAILED ? 1 : 0;
+    }
+
     /** {@return the name of the member that made the run} */
     String member();
 

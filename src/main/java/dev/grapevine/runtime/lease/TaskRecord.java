@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param member empty if the task has never run; {@code planned} is then the time at which it was first scheduled
  * @param token the token of the lease under which the record was written
  * @param repeatsLeft how often a running task may still be started again. Omitted if zero and last; 0.4.0 ignores it
- * @param end omitted if null. 0.6.0 ignores it, and drops it when it rewrites the record
+ * @param failures omitted if the status implies it, and dropped by 0.6.0 like the end
+ * @param end omitted if null and last. 0.6.0 ignores it, and drops it when it rewrites the record
  */
 record TaskRecord(
         Instant planned,
@@ -27,7 +28,8 @@ record TaskRecord(
         long skipped,
         long token,
         int repeatsLeft,
-        @Nullable Instant end)
+        @Nullable Instant end,
+        int failures)
         implements ScheduledRun {
 
     @SuppressWarnings("EnumOrdinal") // the order is part of the format
@@ -40,7 +42,9 @@ record TaskRecord(
         @Override
         public Bytes encode(TaskRecord run) {
             byte[] member = run.member.getBytes(StandardCharsets.UTF_8);
-            int optional = run.end != null ? Integer.BYTES + Long.BYTES : run.repeatsLeft > 0 ? Integer.BYTES : 0;
+            int optional = run.failures > impliedFailures(run.status)
+                    ? 16
+                    : run.end != null ? 12 : run.repeatsLeft > 0 ? 4 : 0;
             ByteBuffer out = ByteBuffer.allocate(5 * Long.BYTES + 1 + Short.BYTES + member.length + optional)
                     .putLong(run.planned.toEpochMilli())
                     .putLong(run.next.toEpochMilli())
@@ -53,7 +57,10 @@ record TaskRecord(
             if (out.hasRemaining()) {
                 out.putInt(run.repeatsLeft);
             }
-            return Bytes.wrap((run.end == null ? out : out.putLong(run.end.toEpochMilli())).array());
+            if (out.hasRemaining()) {
+                out.putLong(run.end == null ? 0 : run.end.toEpochMilli());
+            }
+            return Bytes.wrap((out.hasRemaining() ? out.putInt(run.failures) : out).array());
         }
 
         @Override
@@ -74,9 +81,22 @@ record TaskRecord(
                     in.getLong(),
                     in.getLong(),
                     in.remaining() < Integer.BYTES ? 0 : in.getInt(),
-                    in.remaining() < Long.BYTES ? null : Instant.ofEpochMilli(in.getLong()));
+                    in.remaining() < Long.BYTES ? null : timeOrNull(in.getLong()),
+                    in.remaining() < Integer.BYTES ? 0 : in.getInt());
+        }
+
+        private @Nullable Instant timeOrNull(long millis) {
+            return millis == 0 ? null : Instant.ofEpochMilli(millis);
         }
     };
+
+    TaskRecord {
+        failures = Math.max(failures, impliedFailures(status));
+    }
+
+    private static int impliedFailures(Status status) {
+        return status == Status.FAILED ? 1 : 0;
+    }
 
     @Override
     public Optional<Instant> ended() {
@@ -84,12 +104,14 @@ record TaskRecord(
     }
 
     TaskRecord replanned(Instant newNext, long writerToken) {
-        return new TaskRecord(planned, newNext, started, member, status, skipped, writerToken, 0, end);
+        return new TaskRecord(planned, newNext, started, member, status, skipped, writerToken, 0, end, failures);
     }
 
     /** Rounds the end up, so that a delay does not fall short, and the next run sorts later on a clock that is behind. */
     TaskRecord ended(Status outcome, long writerToken, Instant now) {
         Instant time = (now.isAfter(planned) ? now : planned).plusMillis(1);
-        return new TaskRecord(planned, next, started, member, outcome, skipped, writerToken, 0, time);
+        boolean isNewFailure = outcome == Status.FAILED && status == Status.RUNNING;
+        int failed = outcome == Status.SUCCEEDED ? 0 : isNewFailure ? failures + 1 : failures;
+        return new TaskRecord(planned, next, started, member, outcome, skipped, writerToken, 0, time, failed);
     }
 }

@@ -354,9 +354,19 @@ final class TaskRunner {
     }
 
     private TaskRecord record(RunPlan.Due due, String member, Status status, Lease lease) {
+        TaskRecord last = history.latest();
         Instant next = Objects.requireNonNullElse(plan.after(due.planned()), Instant.EPOCH);
         return new TaskRecord(
-                due.planned(), next, now(), member, status, due.skipped(), lease.token(), due.repeatsLeft(), null);
+                due.planned(),
+                next,
+                now(),
+                member,
+                status,
+                due.skipped(),
+                lease.token(),
+                due.repeatsLeft(),
+                null,
+                last == null ? 0 : last.failures());
     }
 
     private void warnIfMissed(@Nullable Instant planned) {

@@ -98,6 +98,23 @@ class FixedDelayTest {
     }
 
     @Test
+    void failuresAreCountedAcrossMembersUntilARunSucceeds() {
+        task = () -> Mono.delay(RUN, cluster.scheduler())
+                .then(Mono.defer(
+                        () -> starts.size() == 4 ? Mono.empty() : Mono.error(new IllegalStateException("down"))));
+        Disposable first = schedule(0);
+        assertThat(cluster.runUntil(() -> reported.size() == 2, ofMinutes(10))).isTrue();
+        first.dispose();
+        schedule(1);
+
+        assertThat(cluster.runUntil(() -> starts.size() == 3, ofMinutes(10))).isTrue();
+        assertThat(leases(1).lastRun("task").orElseThrow().failures()).isEqualTo(2);
+        assertThat(cluster.runUntil(() -> reported.size() == 5, ofMinutes(10))).isTrue();
+
+        assertThat(reported).extracting(ScheduledRun::failures).containsExactly(1, 2, 3, 0, 1);
+    }
+
+    @Test
     void theFirstRunStartsAtOnceOnOneMember() {
         cluster.awaitMembership(DELAY);
         cluster.advance(ofSeconds(15));
@@ -246,7 +263,7 @@ class FixedDelayTest {
     void aRunThatWasRecordedWithoutItsEndEndsWhenItIsFound() {
         cluster.awaitMembership(DELAY);
         Instant past = Instant.ofEpochSecond(1_000);
-        TaskRecord old = new TaskRecord(past, past.plusSeconds(1), past, "old", Status.FAILED, 0, 1, 0, null);
+        TaskRecord old = new TaskRecord(past, past.plusSeconds(1), past, "old", Status.FAILED, 0, 1, 0, null, 0);
         cluster.await(
                 cluster.node(0)
                         .map("grapevine.schedules", TaskRecord.CODEC)
