@@ -239,6 +239,11 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <groupId>org.springframework.security</groupId>
+      <artifactId>spring-security-web</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-messaging</artifactId>
       <optional>true</optional>
@@ -959,6 +964,7 @@
           <archive>
             <manifest>
               <mainClass>dev.grapevine.StorageInspector</mainClass>
+              <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
             </manifest>
             <manifestEntries>
               <Automatic-Module-Name>dev.grapevine</Automatic-Module-Name>
@@ -1114,7 +1120,8 @@
             dev.grapevine.protocol.topics.replay, dev.grapevine.protocol.topics.stream, dev.grapevine.protocol.writes,
             dev.grapevine.runtime.call, dev.grapevine.runtime.cluster, dev.grapevine.runtime.ingress, dev.grapevine.runtime.lease,
             dev.grapevine.runtime.link, dev.grapevine.runtime.node, dev.grapevine.runtime.storage, dev.grapevine.runtime.store,
-            dev.grapevine.runtime.support, dev.grapevine.runtime.topic, dev.grapevine.simulation.network, dev.grapevine.spring.restart,
+            dev.grapevine.runtime.support, dev.grapevine.runtime.topic, dev.grapevine.simulation.network, dev.grapevine.spring.console,
+            dev.grapevine.spring.restart,
             dev.grapevine.spring.session, dev.grapevine.spring.stomp, dev.grapevine.spring.support, dev.grapevine.spring.test,
             dev.grapevine.storage.log, dev.grapevine.transport.rsocket.tls
           </excludePackageNames>

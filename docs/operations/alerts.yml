@@ -1,4 +1,5 @@
-# Prometheus alert rules for Grapevine; see monitoring.md.
+# Prometheus alert rules for Grapevine; see monitoring.md. Each remedy names a page of the manual, or an endpoint such as the
+# console, which you must enable in advance; see console.md.
 #
 # Rules on rare events have the form `x > 0 unless x == last_over_time(x[1h] offset 10m)`: the counter has changed within
 # 10 minutes. Unlike increase(), this sees a counter that first appears above zero, and ignores instances that have stopped.
@@ -16,7 +17,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The instances of {{ or $labels.application $labels.job }} do not form one cluster'
-          remedy: Check that all instances have the same cluster name and seeds, and can reach each other's Grapevine port.
+          remedy: Check that all instances have the same cluster name and seeds, and can reach each other's Grapevine port. See docs/operations/discovery.md.
 
       - alert: GrapevineMemberIsolated
         expr: grapevine_isolated > 0
@@ -24,7 +25,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} sees no other member'
-          remedy: Check its network and seeds. It serves stale state meanwhile, and rejoins by itself.
+          remedy: Check its network and seeds. It serves stale state meanwhile, and rejoins by itself. See /actuator/grapevineconsole.
 
       - alert: GrapevineMemberSuperseded
         expr: grapevine_join_state{state="superseded"} > 0
@@ -32,7 +33,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'A later process has taken the id or address of {{ $labels.instance }}'
-          remedy: Stop one of the two processes, and give each its own id and advertised address.
+          remedy: Stop one of the two processes, and give each its own id and advertised address. See docs/operations/discovery.md#the-advertised-address.
 
       - alert: GrapevineMemberNotReady
         expr: grapevine_maps_ready == 0
@@ -40,7 +41,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has not completed its initial sync'
-          remedy: Read the details `silentSeeds` and `filling` of its health indicator. If its seeds are silent, check DNS and the firewall. If the cluster refuses it, correct its certificate, version or seeds.
+          remedy: Read the details `silentSeeds` and `filling` of /actuator/health. If its seeds are silent, check DNS and the firewall. If the cluster refuses it, correct its certificate, version or seeds.
 
       - alert: GrapevineMembersFlapping
         expr: grapevine_flapping > 0 or grapevine_links_flapping > 0
@@ -48,7 +49,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} repeatedly loses and regains other members'
-          remedy: Check the load, memory and network of the members that its log names, or its own if it names most of them.
+          remedy: Check the load, memory and network of the members that /actuator/grapevineconsole names, or its own if it names most of them.
 
       - alert: GrapevineMemberUnhealthy
         expr: grapevine_health_score >= 3 unless grapevine_isolated > 0
@@ -56,7 +57,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The probes of {{ $labels.instance }} keep failing'
-          remedy: Check this instance for CPU throttling, long garbage collections and packet loss.
+          remedy: Check this instance for CPU throttling, long garbage collections and packet loss. See docs/operations/troubleshooting.md#failure-modes.
 
   - name: grapevine-topics
     rules:
@@ -68,7 +69,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Messages of topic {{ $labels.topic }} never reached {{ $labels.instance }}'
-          remedy: No member retained them any more. Look for a partition, pause or crash, and raise `retainedBytes` to bridge longer ones.
+          remedy: No member retained them any more. Look for a partition, pause or crash, and raise `retainedBytes` to bridge longer ones. See docs/guide/topics.md#gaps.
 
       - alert: GrapevineMessagesMissed
         expr: |
@@ -78,7 +79,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'A subscriber on {{ $labels.instance }} missed messages of topic {{ $labels.topic }}'
-          remedy: Its log names the cause. Use backpressure for a slow subscriber, or fix the handler that keeps failing.
+          remedy: Its log names the cause. Use backpressure for a slow subscriber, or fix the handler that keeps failing. See docs/guide/backpressure.md.
 
       - alert: GrapevineValuesUndecodable
         expr: |
@@ -88,7 +89,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} received values that it cannot decode'
-          remedy: Use compatible types and codecs on all members. The log, or the error of a call, has the details.
+          remedy: Use compatible types and codecs on all members. The log, or the error of a call, has the details. See docs/operations/troubleshooting.md#log-messages.
 
       - alert: GrapevineBacklogHigh
         expr: grapevine_backlog_bytes > 16 * 1024 * 1024
@@ -96,7 +97,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Subscribers on {{ $labels.instance }} are {{ $value | humanize1024 }}B behind'
-          remedy: Find the slow or blocked subscriber. Without backpressure it loses messages when the backlog reaches its budget.
+          remedy: Find the slow or blocked subscriber. Without backpressure it loses messages when the backlog reaches its budget. See docs/guide/backpressure.md#the-backlog.
 
       - alert: GrapevineEventsFailing
         # Without `unknown`, which is normal while a deploy adds an event type.
@@ -107,7 +108,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Events of {{ $labels.topic }} ended as {{ $labels.outcome }} on {{ $labels.instance }}'
-          remedy: Its log names the event type and the error. Fix the listener, or align the type on all instances.
+          remedy: Its log names the event type and the error. Fix the listener, or align the type on all instances. See docs/spring/events.md#cautions.
 
       - alert: GrapevineCacheEvictionsFailing
         expr: |
@@ -117,7 +118,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Evictions of cache {{ $labels.cache }} fail on {{ $labels.instance }}'
-          remedy: Its log names the error. If a key cannot be sent, use a record or a key expression.
+          remedy: Its log names the error. If a key cannot be sent, use a record or a key expression. See docs/spring/caches.md#cautions.
 
       - alert: GrapevineCacheClearedOften
         expr: increase(grapevine_caches_total{event="cleared"}[15m]) > 10
@@ -125,7 +126,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Cache {{ $labels.cache }} is cleared often on {{ $labels.instance }}'
-          remedy: Each clear reloads the cache. Look for lost messages and members that die, or evict keys instead of all entries.
+          remedy: Each clear reloads the cache. Look for lost messages and members that die, or evict keys instead of all entries. See docs/spring/caches.md#guarantees.
 
   - name: grapevine-calls
     rules:
@@ -139,7 +140,7 @@ groups:
           summary: >-
             {{ $value | humanizePercentage }} of the requests of {{ $labels.instance }}
             to {{ or $labels.exported_service $labels.service }} fail
-          remedy: For `no_responder` start a responder, for `remote_failure` read its log, and for `unknown` check its latency.
+          remedy: For `no_responder` start a responder, for `remote_failure` read its log, and for `unknown` check its latency. See docs/guide/requests.md#errors.
 
       - alert: GrapevineJobsGivenUp
         expr: |
@@ -149,7 +150,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} gave up jobs of queue {{ $labels.queue }}'
-          remedy: Its log has the error. Fix the cause, then retry the dead letters of enqueued jobs. Those of `send` are not stored.
+          remedy: Read the errors at /actuator/grapevineconsole, fix the cause, and press "Retry all". Jobs of `send` are not stored, and only logged.
 
       - alert: GrapevineQueueStalled
         expr: grapevine_jobs_backlog > 0 unless sum without (outcome) (rate(grapevine_jobs_seconds_count[5m])) > 0
@@ -157,7 +158,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'No job that {{ $labels.instance }} sent to queue {{ $labels.queue }} has ended for 15 minutes'
-          remedy: Start or unblock a worker. Do not restart the sender, because its jobs end with it.
+          remedy: Start or unblock a worker. Do not restart the sender, because its jobs end with it. See docs/guide/queues.md#send.
 
       - alert: GrapevineQueueNearlyFull
         # Three quarters of the default limit.
@@ -166,7 +167,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} holds {{ $value | humanize1024 }}B of jobs for queue {{ $labels.queue }}'
-          remedy: Add workers or raise their concurrency. At the limit of the backlog, `send` fails.
+          remedy: Add workers or raise their concurrency. At the limit of the backlog, `send` fails. See docs/reference/queues.md#differences-of-send.
 
   # Every member reports the enqueued jobs of the whole cluster. The labels in `by` identify one queue of one cluster.
   - name: grapevine-stored-jobs
@@ -177,7 +178,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'A job in queue {{ $labels.queue }} of {{ or $labels.application $labels.job }} has been due for {{ $value | humanizeDuration }}'
-          remedy: Start or unblock a worker, or raise the concurrency. The jobs are stored meanwhile.
+          remedy: /actuator/grapevineconsole shows the workers and their running jobs. Start or unblock a worker, or raise the concurrency. The jobs are stored meanwhile.
 
       - alert: GrapevineScheduleOverdue
         expr: time() - min by (cluster, namespace, job, application, task) (grapevine_schedule_next_seconds) > 900
@@ -185,7 +186,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The scheduled task {{ $labels.task }} of {{ or $labels.application $labels.job }} has been due for {{ $value | humanizeDuration }}'
-          remedy: A run hangs, too few instances are up for a majority, or the run was too late to start. Their logs say which.
+          remedy: /actuator/grapevineconsole shows whether a run hangs or the majority is lost. If the run was too late to start, press "Run now".
 
       - alert: GrapevineScheduleInterrupted
         expr: max by (cluster, namespace, job, application, task) (grapevine_schedule_interrupted) > 0
@@ -193,7 +194,19 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The last run of the scheduled task {{ $labels.task }} of {{ or $labels.application $labels.job }} was interrupted'
-          remedy: Check what it left undone, and run the task now. If it is idempotent, set or raise `maxRepeats`.
+          remedy: Check what it left undone, then press "Run now" at /actuator/grapevineconsole. If it is idempotent, set or raise `maxRepeats`.
+
+      - alert: GrapevineScheduleFailing
+        # Runs have failed and none has succeeded since. The counters also cover instances that lack the gauge.
+        expr: |
+          max by (cluster, namespace, job, application, task) (grapevine_schedule_failures) > 0
+            or (sum by (cluster, namespace, job, application, task) (increase(grapevine_schedule_runs_total{outcome="failed"}[10m])) > 0
+              unless sum by (cluster, namespace, job, application, task) (increase(grapevine_schedule_runs_total{outcome="succeeded"}[10m])) > 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The scheduled task {{ $labels.task }} of {{ or $labels.application $labels.job }} has failed, and has not succeeded for 15 minutes'
+          remedy: Read the error at /actuator/grapevineconsole. Fix the cause, then press "Run now".
 
       - alert: GrapevineJobsFailing
         # Relative to the successes, because a busy queue always has a few jobs in their backoff.
@@ -204,7 +217,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $value }} jobs in queue {{ $labels.queue }} of {{ or $labels.application $labels.job }} are being retried'
-          remedy: The log of the workers has the error. Fix it before the attempts are used up, which takes about a day by default.
+          remedy: Read the errors of the retrying jobs at /actuator/grapevineconsole. Fix the cause before the attempts are used up, which takes about a day by default.
 
       - alert: GrapevineDeadJobsStored
         expr: max by (cluster, namespace, job, application, queue) (grapevine_jobs_stored{state="dead"}) > 0
@@ -212,7 +225,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Queue {{ $labels.queue }} of {{ or $labels.application $labels.job }} holds {{ $value }} dead letters'
-          remedy: List them with `deadJobs()`, then `retry` or `drop` each. They are deleted after 14 days by default.
+          remedy: Read their errors at /actuator/grapevineconsole, then retry or drop them there. They are deleted after 14 days by default.
 
       - alert: GrapevineQueueNearCapacity
         # Near the limit of a queue with a heap of 512 MiB. The default capacity is 256 MiB.
@@ -221,7 +234,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Queue {{ $labels.queue }} of {{ or $labels.application $labels.job }} holds {{ $value | humanize1024 }}B of jobs'
-          remedy: Add workers, drop dead letters or raise the capacity. At the capacity, `enqueue` fails.
+          remedy: Add workers, or drop dead letters at /actuator/grapevineconsole. At the capacity, `enqueue` fails.
 
   - name: grapevine-state
     rules:
@@ -231,7 +244,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Maps on {{ $labels.instance }} differ from a peer that has applied the same writes'
-          remedy: Rewrite the key that its log names, or restart the instance.
+          remedy: Rewrite the key that its log names, or restart the instance. See /actuator/grapevineconsole.
 
       - alert: GrapevineReplicationBehind
         expr: grapevine_maps_difference_age_seconds > 60
@@ -239,7 +252,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} or one of its peers has lacked a write for {{ $value | humanizeDuration }}'
-          remedy: Look for dropped frames, rejected input and an overloaded member.
+          remedy: /actuator/grapevineconsole names the store and the peer. Look for a bad link, rejected input and an overloaded member.
 
       - alert: GrapevineStateNearBudget
         expr: grapevine_state_bytes > 0.8 * grapevine_state_budget_bytes
@@ -247,7 +260,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The replicated state on {{ $labels.instance }} exceeds 80 % of its budget'
-          remedy: List the stores, then remove entries, drop a store, or raise the heap of all instances.
+          remedy: /actuator/grapevineconsole lists the stores by size. Drop a store or dead letters there, or raise the heap of all instances.
 
       - alert: GrapevineStateFull
         expr: grapevine_state_bytes > 0.97 * grapevine_state_budget_bytes
@@ -255,7 +268,15 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} refuses, or is about to refuse, writes that grow the replicated state'
-          remedy: Remove entries or drop a store. A restart does not help, because every instance holds the whole state.
+          remedy: Drop a store or dead letters at /actuator/grapevineconsole. A restart does not help, because every instance holds the whole state.
+
+      - alert: GrapevineSessionsUnavailable
+        expr: increase(grapevine_sessions_events_total{event=~"unavailable|full"}[2m]) > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} keeps answering 503 to requests with a session ({{ $labels.event }})'
+          remedy: Read the detail `sessions` of /actuator/health. Without a majority, start instances or restore the network. If full, raise `grapevine.sessions.max-size`.
 
       - alert: GrapevineStorageFailed
         expr: grapevine_storage_failed > 0
@@ -263,14 +284,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} cannot write to its storage'
-          remedy: Free or repair the disk. Do not restart the instance, which runs from memory and retries.
+          remedy: Free or repair the disk. Do not restart the instance, which runs from memory and retries. See docs/reference/storage.md#failures.
 
       - alert: GrapevineStorageDamaged
         expr: grapevine_storage_damaged_files > 0
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} found damaged or missing files at startup'
-          remedy: Check the disk, then delete the `.damaged` files that its log names. Its peers supply what it could not load.
+          remedy: Check the disk, then delete the `.damaged` files that /actuator/grapevineconsole names. Its peers supply what it could not load.
 
       - alert: GrapevineStorageSlow
         expr: grapevine_storage_queued_bytes > 12 * 1024 * 1024
@@ -278,7 +299,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The disk of {{ $labels.instance }} limits the write rate'
-          remedy: Use a faster disk, or write less. Writers wait when 16 MiB are queued.
+          remedy: Use a faster disk, or write less. Writers wait when 16 MiB are queued. See docs/reference/storage.md#writes.
 
       - alert: GrapevineStorageSpaceLow
         # Spring Boot measures the volumes in management.metrics.system.diskspace.paths.
@@ -287,7 +308,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} may lack the disk space for its next snapshot'
-          remedy: Enlarge the volume. A new snapshot is written before an old one is deleted.
+          remedy: Enlarge the volume. A new snapshot is written before an old one is deleted. See docs/reference/storage.md#disk-space.
 
   - name: grapevine-links
     rules:
@@ -305,7 +326,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The link to {{ $labels.peer }} at {{ $labels.address }} is unhealthy for {{ $value }} of the instances'
-          remedy: Check that peer's bandwidth, packet loss, firewall and CPU. `/actuator/grapevine` shows each link's state, round trip and backlog.
+          remedy: Check that peer's bandwidth, packet loss, firewall and CPU. /actuator/grapevineconsole shows each link's state, round trip and backlog.
 
       - alert: GrapevineMostLinksUnhealthy
         expr: |
@@ -316,7 +337,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Most links of {{ $labels.instance }} are unhealthy'
-          remedy: Check this instance's bandwidth, packet loss, firewall and CPU. If all instances report it, check the network between them.
+          remedy: Check this instance's bandwidth, packet loss, firewall and CPU. If all instances report it, check the network between them. See docs/operations/troubleshooting.md#slow-and-broken-links.
 
       - alert: GrapevineInputRejected
         # Only the reasons that persist until someone acts.
@@ -326,7 +347,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} keeps rejecting input as {{ $labels.reason }}'
-          remedy: Look up the reason in Grapevine's operations guide, and align the certificates, limits or types of the members.
+          remedy: Look up the reason in docs/operations/troubleshooting.md#rejection-reasons, and align the certificates, limits or types of the members.
 
       - alert: GrapevineCertificateExpiresSoon
         expr: grapevine_tls_certificate_days < 14 >= 3
@@ -334,7 +355,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The certificate of {{ $labels.instance }} expires in {{ $value }} days'
-          remedy: Renew it. If the files are new already, set `reload-on-update` on the SSL bundle or restart the instance.
+          remedy: Renew it. If the files are new already, set `reload-on-update` on the SSL bundle or restart the instance. See docs/operations/security.md#renewal.
 
       - alert: GrapevineCertificateExpiring
         expr: grapevine_tls_certificate_days < 3
@@ -342,4 +363,4 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The certificate of {{ $labels.instance }} expires within 3 days, or has expired'
-          remedy: Renew it now. Peers refuse an expired certificate.
+          remedy: Renew it now. Peers refuse an expired certificate. See docs/operations/security.md#renewal.

@@ -1,9 +1,9 @@
 // Draws the cluster as a full mesh, its topology at this size, and animates messages along the links.
 
+import {RADIUS, edge, node, pairs, place} from '/actuator/grapevineconsole/assets/mesh.js';
 import {byId, svg} from './dom.js';
 
 const TRAVEL = 650;
-const RADIUS = 27;
 
 export class Mesh {
   constructor(members, copies) {
@@ -20,7 +20,7 @@ export class Mesh {
 
   draw() {
     const members = this.members.all();
-    this.place(members);
+    this.places = place(members.map(member => member.id));
     this.drawEdges();
     this.nodes.replaceChildren(...members.map(member => this.node(member)));
     if (members.length === 0) {
@@ -34,40 +34,18 @@ export class Mesh {
     this.edges.replaceChildren(...this.lines(this.members.present()));
   }
 
-  place(members) {
-    this.places.clear();
-    const count = members.length;
-    members.forEach((member, index) => {
-      const angle = -Math.PI / 2 + index * 2 * Math.PI / count + (count === 2 ? Math.PI / 2 : 0);
-      const reach = count === 1 ? 0 : 1;
-      this.places.set(member.id, {x: reach * 138 * Math.cos(angle), y: reach * 96 * Math.sin(angle) + (count === 3 ? 20 : 0)});
-    });
-  }
-
   lines(present) {
-    const lines = [];
-    present.forEach((one, index) => present.slice(index + 1).forEach(other => {
-      const a = this.places.get(one.id);
-      const b = this.places.get(other.id);
+    return pairs(present).map(([one, other]) => {
       const mine = one.id === this.members.self || other.id === this.members.self;
       const unhealthy = this.copies.unhealthy(one.name, other.name);
-      lines.push(svg('line', {class: `edge${mine ? ' mine' : ''}${unhealthy ? ' unhealthy' : ''}`, x1: a.x, y1: a.y, x2: b.x, y2: b.y}));
-    }));
-    return lines;
+      return edge(this.places.get(one.id), this.places.get(other.id), `${mine ? 'mine' : ''}${unhealthy ? ' unhealthy' : ''}`);
+    });
   }
 
   node(member) {
-    const {x, y} = this.places.get(member.id);
     const own = member.id === this.members.self;
-    const group = svg('g', {
-      class: `node ${member.status}${member.gone ? ' gone' : ''}${this.members.outOfReach(member) ? ' unreachable' : ''}${own ? ' self' : ''}`,
-      transform: `translate(${x} ${y})`
-    });
-    const name = svg('text', {y: y < -20 ? -RADIUS - 9 : RADIUS + 18});
-    name.textContent = member.name;
-    const load = svg('text', {class: 'load', y: 4});
-    load.textContent = this.loadOf(member);
-    group.append(svg('circle', {class: 'halo', r: RADIUS}), svg('circle', {class: 'body', r: RADIUS}), load, name);
+    const classes = `${member.status}${member.gone ? ' gone' : ''}${this.members.outOfReach(member) ? ' unreachable' : ''}${own ? ' self' : ''}`;
+    const group = node(this.places.get(member.id), classes, member.name, this.loadOf(member));
     if (this.members.leads(member)) group.append(this.leaderBadge());
     group.dataset.member = member.id;
     return group;

@@ -1,6 +1,8 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.spring.support.HealthDetails;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -24,7 +26,7 @@ public class GrapevineHealthAutoConfiguration {
     @ConditionalOnBean(Grapevine.class)
     @ConditionalOnEnabledHealthIndicator("grapevine")
     @ConditionalOnMissingBean(name = "grapevineHealthIndicator")
-    GrapevineHealthIndicator grapevineHealthIndicator(Grapevine grapevine) {
-        return new GrapevineHealthIndicator(grapevine);
+    GrapevineHealthIndicator grapevineHealthIndicator(Grapevine grapevine, ObjectProvider<HealthDetails> features) {
+        return new GrapevineHealthIndicator(grapevine, features.stream().toList());
     }
 }

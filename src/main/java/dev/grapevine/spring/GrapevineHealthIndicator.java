@@ -7,6 +7,8 @@ import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.replicated.InitialSync;
+import dev.grapevine.spring.support.HealthDetails;
+import java.util.List;
 import org.springframework.boot.health.contributor.AbstractReactiveHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.Status;
@@ -34,6 +36,7 @@ import reactor.core.publisher.Mono;
  *   <li>{@code silentSeeds} and {@code remedy}, while the node waits for lookups or addresses that time out.
  *   <li>{@code filling}: the stage of the initial sync, the missing maps, and the entries received and expected.
  *   <li>The fields of {@link dev.grapevine.membership.NodeHealth}, which do not affect the status.
+ *   <li>{@code failingTasks}, and {@code sessions} while requests with a session get 503.
  *   <li>{@code plainLinks} and {@code certificateDaysLeft}, with TLS.
  *   <li>{@code storage}: its location, sync policy and sizes, a current write failure, and the files that were damaged
  *       at startup.
@@ -42,6 +45,7 @@ import reactor.core.publisher.Mono;
 public final class GrapevineHealthIndicator extends AbstractReactiveHealthIndicator {
 
     private final Grapevine grapevine;
+    private final Iterable<HealthDetails> features;
 
     /**
      * Creates an indicator for a node.
@@ -49,8 +53,13 @@ public final class GrapevineHealthIndicator extends AbstractReactiveHealthIndica
      * @param grapevine the node
      */
     public GrapevineHealthIndicator(Grapevine grapevine) {
+        this(grapevine, List.of());
+    }
+
+    GrapevineHealthIndicator(Grapevine grapevine, Iterable<HealthDetails> features) {
         super("Grapevine health check failed");
         this.grapevine = grapevine;
+        this.features = features;
     }
 
     @Override
@@ -115,6 +124,7 @@ public final class GrapevineHealthIndicator extends AbstractReactiveHealthIndica
         if (!health.diverged().isEmpty()) {
             builder.withDetail("diverged", health.diverged());
         }
+        features.forEach(feature -> builder.withDetails(feature.healthDetails()));
         if (join == JoinState.SUPERSEDED) {
             builder.down();
         }

@@ -89,6 +89,9 @@ class PromtoolTest {
                 "Dead letters, since startup",
                 "Stored dead letters",
                 "Unhealthy links by peer",
+                "Failed runs in a row",
+                "Sessions answered with 503",
+                "Session limit in use",
                 "Dropped frames",
                 "Rejected input");
         Query.ofPanels().stream()

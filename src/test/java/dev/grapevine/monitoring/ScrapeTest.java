@@ -22,6 +22,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -97,7 +99,8 @@ class ScrapeTest {
         X509Bundle authority = Certificates.authority("root");
         X509Bundle own = Certificates.signed(authority, "shop");
         return new SpringApplicationBuilder(App.class)
-                .web(WebApplicationType.NONE)
+                .web(WebApplicationType.REACTIVE)
+                .properties("server.address=127.0.0.1", "server.port=0", "grapevine.sessions.enabled=true")
                 .properties(Map.<String, Object>of(
                         "spring.application.name",
                         "shop",
@@ -171,6 +174,22 @@ class ScrapeTest {
             assertThat(manual)
                     .contains("| `" + rule.required("alert").asString() + "` | "
                             + rule.at("/labels/severity").asString() + " |");
+        });
+    }
+
+    @Test
+    void everyRemedyNamesAnEndpointOrAnExistingSectionOfTheManual() {
+        Pattern place = Pattern.compile("/actuator/(?:health|grapevineconsole)\\b|(docs/[\\w/-]+\\.md)(?:#([\\w-]+))?");
+        assertThat(Query.rules()).allSatisfy(rule -> {
+            Matcher named = place.matcher(rule.at("/annotations/remedy").asString(""));
+            assertThat(named.find()).isTrue();
+            if (named.group(1) != null) {
+                assertThat(Query.text(Path.of(named.group(1))))
+                        .containsIgnoringCase(
+                                named.group(2) == null
+                                        ? "# "
+                                        : "# " + named.group(2).replace('-', ' ') + "\n");
+            }
         });
     }
 

@@ -221,6 +221,29 @@ tests:
           - {value: 1, labels: '{alertname="GrapevineDeadJobsStored", namespace="lasting"}'}
           - {value: 1, labels: '{alertname="GrapevineQueueNearCapacity", namespace="lasting"}'}
 
+  - name: Tasks and sessions fire when they keep failing
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_schedule_runs_total{instance="a", namespace="always", task="report", outcome="failed"}', values: 0+1x40}
+      - {series: 'grapevine_schedule_runs_total{instance="a", namespace="always", task="report", outcome="succeeded"}', values: 0x40}
+      - {series: 'grapevine_schedule_runs_total{instance="a", namespace="shared", task="report", outcome="failed"}', values: 0+1x40}
+      - {series: 'grapevine_schedule_runs_total{instance="b", namespace="shared", task="report", outcome="succeeded"}', values: 0+1x40}
+      - {series: 'grapevine_schedule_runs_total{instance="a", namespace="once", task="report", outcome="failed"}', values: 0x5 1x34}
+      - {series: 'grapevine_schedule_failures{instance="a", namespace="daily", task="report"}', values: 0x10 1x29}
+      - {series: 'grapevine_schedule_failures{instance="a", namespace="recovered", task="report"}', values: 0x10 1x10 0x18}
+      - {series: 'grapevine_sessions_events_total{instance="minority", event="unavailable"}', values: 0+5x40}
+      - {series: 'grapevine_sessions_events_total{instance="full", event="full"}', values: 0+1x40}
+      - {series: 'grapevine_sessions_events_total{instance="brief", event="unavailable"}', values: 0x10 30x29}
+      - {series: 'grapevine_sessions_events_total{instance="evicting", event="evicted"}', values: 0+5x40}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 40m
+        exp_samples:
+          - {value: 1, labels: '{alertname="GrapevineScheduleFailing", namespace="always"}'}
+          - {value: 1, labels: '{alertname="GrapevineScheduleFailing", namespace="daily"}'}
+          - {value: 1, labels: '{alertname="GrapevineSessionsUnavailable", instance="minority"}'}
+          - {value: 1, labels: '{alertname="GrapevineSessionsUnavailable", instance="full"}'}
+
   - name: Disk space and certificates fire before they run out
     interval: 1m
     input_series:
@@ -253,4 +276,4 @@ tests:
           - exp_labels: {instance: a, exported_service: prices, severity: warning}
             exp_annotations:
               summary: 100% of the requests of a to prices fail
-              remedy: For `no_responder` start a responder, for `remote_failure` read its log, and for `unknown` check its latency.
+              remedy: For `no_responder` start a responder, for `remote_failure` read its log, and for `unknown` check its latency. See docs/guide/requests.md#errors.

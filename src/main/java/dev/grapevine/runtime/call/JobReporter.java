@@ -49,7 +49,7 @@ final class JobReporter {
         }
         if ((queue == null ? deadLetters : queue.deadJobWarnings).occurred(context.now()) > 0) {
             log.warn(
-                    "{}: stored job {} of queue '{}' as a dead letter (attempts: {}); deadJobs() lists them all: {}",
+                    "{}: stored job {} of queue '{}' as a dead letter (attempts: {}); the console and deadJobs() list them all: {}",
                     context.node().get(),
                     LogSanitizer.sanitize(letter.id()),
                     LogSanitizer.sanitize(letter.queue()),

@@ -39,6 +39,10 @@ record ScheduleMeters(ScheduledTasks tasks) implements MeterBinder {
                     .tag("task", task.name())
                     .description("1 if a task's last run in the cluster was interrupted and not repeated")
                     .register(registry);
+            Gauge.builder("grapevine.schedule.failures", task, ScheduledTask::failures)
+                    .tag("task", task.name())
+                    .description("Runs of a task that have failed in the cluster since its last success")
+                    .register(registry);
         });
     }
 

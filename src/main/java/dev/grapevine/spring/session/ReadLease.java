@@ -82,11 +82,15 @@ final class ReadLease {
         });
     }
 
+    boolean lacksMajority() {
+        return minMembers > 1 && node.members().size() < minMembers;
+    }
+
     private void renewed(long began) {
-        int members = node.members().size();
-        if (minMembers > 1 && members < minMembers) {
-            throw new IllegalStateException("This instance sees " + members + " of the " + minMembers
-                    + " instances that are a majority of grapevine.expected-members");
+        if (lacksMajority()) {
+            throw new IllegalStateException(
+                    "This instance sees " + node.members().size() + " of the " + minMembers
+                            + " instances that are a majority of grapevine.expected-members");
         }
         long now = clock.getAsLong();
         start.updateAndGet(before -> before > now ? began : Math.max(before, began)); // the clock can be set back

@@ -23,6 +23,7 @@ final class SessionEvents {
 
     private final AtomicLongArray counts = new AtomicLongArray(Event.values().length);
     private final AtomicLongArray quietUntil = new AtomicLongArray(Event.values().length);
+    private final AtomicLongArray lastAt = new AtomicLongArray(Event.values().length);
     private final LongSupplier clock;
 
     SessionEvents(LongSupplier clock) {
@@ -33,10 +34,16 @@ final class SessionEvents {
     void report(Event event, String message) {
         long count = counts.incrementAndGet(event.ordinal());
         long now = clock.getAsLong();
+        lastAt.set(event.ordinal(), now);
         long quiet = quietUntil.get(event.ordinal());
         if (now >= quiet && quietUntil.compareAndSet(event.ordinal(), quiet, now + LOG_INTERVAL)) {
             LOG.warn("{} ({} so far)", LogSanitizer.sanitize(message), count);
         }
+    }
+
+    @SuppressWarnings("EnumOrdinal")
+    boolean isRecent(Event event) {
+        return count(event) > 0 && clock.getAsLong() - lastAt.get(event.ordinal()) < LOG_INTERVAL;
     }
 
     @SuppressWarnings("EnumOrdinal")

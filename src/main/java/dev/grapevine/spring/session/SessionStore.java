@@ -12,6 +12,7 @@ import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.StateFullException;
 import dev.grapevine.replicated.UnreadableEntryException;
 import dev.grapevine.spring.session.SessionEvents.Event;
+import dev.grapevine.spring.support.HealthDetails;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -32,7 +33,7 @@ import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 
 /** Loads, saves and deletes sessions in a replicated map, within a byte limit. Both repositories delegate to it. */
-final class SessionStore {
+final class SessionStore implements HealthDetails {
 
     static final String MAP = "spring.sessions";
 
@@ -338,6 +339,17 @@ final class SessionStore {
             events.report(failure instanceof StateFullException ? Event.FULL : Event.UNAVAILABLE, reason);
             return new SessionUnavailableException(reason);
         });
+    }
+
+    /** Names the cause without the error's message, which may quote a key. */
+    @Override
+    public Map<String, Object> healthDetails() {
+        if (lease.lacksMajority()) {
+            return Map.of("sessions", "no-majority");
+        } else if (events.isRecent(Event.FULL)) {
+            return Map.of("sessions", "full");
+        }
+        return events.isRecent(Event.UNAVAILABLE) ? Map.of("sessions", "unavailable") : Map.of();
     }
 
     SessionEvents events() {

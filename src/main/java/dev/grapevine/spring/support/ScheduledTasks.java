@@ -2,6 +2,7 @@ package dev.grapevine.spring.support;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
@@ -11,7 +12,7 @@ import org.springframework.context.event.ContextStoppedEvent;
 import reactor.core.Disposable;
 
 /** The scheduled methods of a context. They do not run while it is paused, as a cached test context is. */
-public final class ScheduledTasks implements ApplicationListener<ApplicationContextEvent> {
+public final class ScheduledTasks implements ApplicationListener<ApplicationContextEvent>, HealthDetails {
 
     private final ApplicationContext context;
     private final List<ScheduledTask> tasks = new ArrayList<>();
@@ -66,5 +67,14 @@ public final class ScheduledTasks implements ApplicationListener<ApplicationCont
 
     public synchronized List<ScheduledTask> list() {
         return List.copyOf(tasks);
+    }
+
+    @Override
+    public Map<String, Object> healthDetails() {
+        List<String> failing = list().stream()
+                .filter(task -> task.failures() > 0)
+                .map(ScheduledTask::name)
+                .toList();
+        return failing.isEmpty() ? Map.of() : Map.of("failingTasks", failing);
     }
 }

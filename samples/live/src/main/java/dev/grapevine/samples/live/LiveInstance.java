@@ -35,8 +35,10 @@ final class LiveInstance {
      * @param seeds the gossip ports of all instances
      * @param data the parent of each instance's storage directory
      * @param output receives each line of the process's output, on a dedicated thread
+     * @param arguments further arguments of the application
      */
-    static LiveInstance start(String name, Ports ports, List<Integer> seeds, Path data, Consumer<String> output) {
+    static LiveInstance start(
+            String name, Ports ports, List<Integer> seeds, Path data, Consumer<String> output, String... arguments) {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx192m",
@@ -59,6 +61,7 @@ final class LiveInstance {
                         + String.join(
                                 ",",
                                 seeds.stream().map(port -> "127.0.0.1:" + port).toList())));
+        command.addAll(List.of(arguments));
         try {
             Process process =
                     new ProcessBuilder(command).redirectErrorStream(true).start();

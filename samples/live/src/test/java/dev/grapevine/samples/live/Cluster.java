@@ -22,8 +22,10 @@ final class Cluster implements AutoCloseable {
     private final LiveInstance[] instances = new LiveInstance[SIZE];
     private final HttpClient http = HttpClient.newHttpClient();
     private final Path data;
+    private final String[] arguments;
 
-    Cluster(Path data) throws IOException, InterruptedException {
+    Cluster(Path data, String... arguments) throws IOException, InterruptedException {
+        this.arguments = arguments;
         this.data = data;
         DemoTls.prepare();
         // Below the ephemeral range, from which the browser takes ports while an instance starts or is down.
@@ -53,7 +55,8 @@ final class Cluster implements AutoCloseable {
                 ports.get(index),
                 ports.stream().map(Ports::gossip).toList(),
                 data,
-                line -> System.out.println(name + " | " + line));
+                line -> System.out.println(name + " | " + line),
+                arguments);
     }
 
     LiveInstance instance(int index) {

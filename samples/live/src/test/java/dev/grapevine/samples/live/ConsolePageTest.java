@@ -1,0 +1,273 @@
+package dev.grapevine.samples.live;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+import org.openqa.selenium.By;
+import org.openqa.selenium.Keys;
+import org.openqa.selenium.OutputType;
+import org.openqa.selenium.StaleElementReferenceException;
+import org.openqa.selenium.WebElement;
+import org.openqa.selenium.chrome.ChromeDriver;
+import org.openqa.selenium.logging.LogEntry;
+import org.openqa.selenium.logging.LogType;
+import org.openqa.selenium.support.ui.WebDriverWait;
+
+/** The console in a browser, behind a round-robin proxy with a path prefix. The steps build on each other. */
+@NullMarked
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class ConsolePageTest {
+
+    private static final Path SCREENSHOTS = Path.of("target", "screenshots");
+    private static final String MARKUP = "<img src=x onerror=alert(1)>";
+
+    private static Cluster cluster;
+    private static RoundRobinProxy proxy;
+    private static ChromeDriver browser;
+
+    @BeforeAll
+    static void open(@TempDir Path data) throws Exception {
+        Chromium.assumeInstalled();
+        Files.createDirectories(SCREENSHOTS);
+        cluster = new Cluster(
+                data,
+                "--console-fixture",
+                "--spring.application.version=2.4.1",
+                "--grapevine.cluster=shop",
+                "--management.endpoint.grapevineconsole.show-values=always");
+        proxy = new RoundRobinProxy(IntStream.range(0, Cluster.SIZE)
+                .mapToObj(i -> cluster.instance(i).ports().http())
+                .toList());
+        browser = Chromium.start();
+        await("all instances", () -> IntStream.range(0, Cluster.SIZE).allMatch(cluster::answers));
+        resize(1180, 900);
+        browser.get(proxy.url() + "/actuator/grapevineconsole");
+    }
+
+    @AfterAll
+    static void close() throws Exception {
+        if (browser != null) {
+            browser.quit();
+        }
+        if (cluster != null) {
+            proxy.close();
+            cluster.close();
+        }
+    }
+
+    @Test
+    @Order(1)
+    void aHealthyClusterShowsItsMembersStoresTasksAndLeader() throws IOException {
+        awaitText("problems", "All is well");
+        awaitText("locks", "demo live-");
+        press("Run now: sync-prices");
+        confirm();
+        awaitText("stores", "1,200");
+        awaitText("stores", "Agrees with live-");
+        awaitText("members", "3 answering, 3 expected");
+
+        assertThat(text("members").split("Ready", -1)).hasSize(4);
+        assertThat(text("members")).contains("2.4.1", "this instance").containsPattern("\\d ms");
+        assertThat(text("tasks")).contains("daily-digest", "sync-prices");
+        assertThat(text("source")).startsWith("Answered by live-");
+        assertThat(browser.findElements(By.cssSelector("#mesh .edge"))).hasSize(3);
+        shoot("console-well", "light", 1180);
+    }
+
+    @Test
+    @Order(2)
+    void failuresAreNamedWithTheirErrors() throws Exception {
+        send(0, "POST", "fixture/outage?on=true", "");
+        send(0, "POST", "fixture/mails?id=order&count=3", "");
+        send(0, "POST", "fixture/mails?id=reminder&count=45&hours=5", "");
+        press("Run now: daily-digest");
+        confirm();
+
+        awaitText("problems", "Queue “mails” holds 3 dead jobs");
+        awaitText("problems", "Task “daily-digest” has failed in its last run");
+        awaitText("problems", "IllegalStateException: Connection refused");
+        press("Show jobs: dead in mails");
+        awaitText("jobs", "order-3");
+
+        assertThat(text("jobs")).contains("Connection refused: smtp.internal:25");
+        awaitNoText("result", "started");
+        browser.executeScript("document.activeElement.blur()");
+        shoot("console", "light", 1180);
+        shoot("console-dark", "dark", 1180);
+        shoot("console-phone", "light", 390);
+    }
+
+    @Test
+    @Order(3)
+    void markupInAJobStaysText() throws Exception {
+        send(0, "POST", "fixture/mails?count=1&id=" + URLEncoder.encode(MARKUP, UTF_8), "");
+        awaitText("jobs", "Exception: " + MARKUP);
+
+        assertThat(text("jobs").split("onerror", -1))
+                .as("the id, the payload and the error")
+                .hasSize(4);
+        assertThat(browser.findElements(By.cssSelector("main img"))).isEmpty();
+        assertThat(browser.manage().logs().get(LogType.BROWSER).getAll())
+                .map(LogEntry::getMessage)
+                .isEmpty();
+    }
+
+    @Test
+    @Order(4)
+    void aDropAsksFirstAndADeadJobIsRetriedByKeyboard() throws Exception {
+        press("Drop: order-1");
+        browser.switchTo().activeElement().sendKeys(Keys.ENTER); // the default is to go back
+        press("Drop: " + MARKUP + "-1");
+        confirm();
+        awaitNoText("jobs", MARKUP);
+        assertThat(text("jobs")).contains("order-1");
+
+        send(0, "POST", "fixture/outage?on=false", "");
+        press("Retry: order-1");
+        awaitText("problems", "holds 2 dead jobs");
+        press("Retry all: mails");
+        confirm();
+        awaitText("result", "Enqueued 2 jobs again");
+        press("Run now: daily-digest");
+        confirm();
+
+        awaitText("problems", "All is well");
+    }
+
+    @Test
+    @Order(5)
+    void aRefreshKeepsTheFocusAndThePage() throws Exception {
+        press("Show 45 delayed jobs of mails");
+        awaitText("jobs", "1 to 20 of 45");
+        browser.findElement(By.cssSelector("[data-key=Next]")).sendKeys(Keys.ENTER);
+        awaitText("jobs", "21 to 40 of 45");
+        WebElement focused = button("Cancel: reminder-40");
+        browser.executeScript("arguments[0].focus()", focused);
+
+        send(1, "POST", "actuator/grapevineconsole/cancel-job", "{\"name\":\"mails\",\"id\":\"reminder-1\"}");
+        awaitText("jobs", "21 to 40 of 44");
+
+        assertThat(browser.switchTo().activeElement()).isEqualTo(focused);
+        browser.navigate().refresh();
+        awaitText("jobs", "21 to 40 of 44");
+        browser.findElement(By.cssSelector("[data-key=close]")).sendKeys(Keys.ENTER);
+    }
+
+    @Test
+    @Order(6)
+    void anIsolatedInstanceIsNamedFromTheLargerSide() throws Exception {
+        send(2, "PUT", "api/link", "{\"cut\":true}");
+
+        awaitText("problems", "Running, but cut off: live-3");
+        awaitText("problems", "No other member is visible from live-3");
+        assertThat(text("source")).doesNotContain("live-3");
+        shoot("console-isolated", "dark", 1180);
+
+        send(2, "PUT", "api/link", "{\"cut\":false}");
+        awaitText("members", "3 answering");
+        awaitNoText("problems", "do not form one cluster");
+    }
+
+    @Test
+    @Order(7)
+    void killedInstancesCostTheMajorityAndThenTheDataIsStale() throws Exception {
+        cluster.kill(1);
+        awaitText("problems", "live-2 was declared dead");
+        awaitText("problems", "Only 2 of the 3 expected instances");
+        assertThat(browser.findElement(By.id("stale")).isDisplayed()).isFalse();
+        shoot("console-killed", "light", 1180);
+
+        cluster.kill(2);
+        awaitText("problems", "There has been no majority");
+
+        cluster.kill(0);
+        awaitText("stale", "This data is stale");
+        assertThat(text("members")).contains("live-1");
+    }
+
+    private static void send(int instance, String method, String path, String json)
+            throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(
+                        URI.create(cluster.instance(instance).url() + path))
+                .header("Content-Type", "application/json")
+                .method(method, HttpRequest.BodyPublishers.ofString(json))
+                .build();
+        HttpResponse<String> response = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
+        assertThat(response.statusCode()).as(response.body()).isLessThan(300);
+    }
+
+    private static WebElement button(String label) {
+        By selector = By.cssSelector("button[aria-label='" + label + "']");
+        await("the button " + label, () -> !browser.findElements(selector).isEmpty());
+        return browser.findElement(selector);
+    }
+
+    private static void press(String label) {
+        button(label).sendKeys(Keys.ENTER);
+    }
+
+    private static void confirm() {
+        browser.switchTo().activeElement().sendKeys(Keys.TAB);
+        browser.switchTo().activeElement().sendKeys(Keys.ENTER);
+    }
+
+    private static String text(String id) {
+        return browser.findElement(By.id(id)).getText();
+    }
+
+    private static void awaitText(String id, String part) {
+        await("'" + part + "'", () -> text(id).contains(part));
+    }
+
+    private static void awaitNoText(String id, String part) {
+        await("the end of '" + part + "'", () -> !text(id).contains(part));
+    }
+
+    private static void resize(int width, long height) {
+        browser.executeCdpCommand(
+                "Emulation.setDeviceMetricsOverride",
+                Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
+    }
+
+    private static void shoot(String name, String scheme, int width) throws IOException {
+        browser.executeCdpCommand(
+                "Emulation.setEmulatedMedia",
+                Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
+        resize(width, 900);
+        resize(width, (Long) browser.executeScript("return document.documentElement.scrollHeight"));
+        assertThat(browser.executeScript("return document.documentElement.scrollWidth"))
+                .isEqualTo((long) width);
+        await("the colours", () -> (Boolean) browser.executeScript("return document.getAnimations().length === 0"));
+        Files.write(SCREENSHOTS.resolve(name + ".png"), browser.getScreenshotAs(OutputType.BYTES));
+        resize(1180, 900);
+    }
+
+    private static void await(String what, BooleanSupplier condition) {
+        new WebDriverWait(browser, Duration.ofSeconds(Long.getLong("w", 120)), Duration.ofMillis(100))
+                .ignoring(StaleElementReferenceException.class)
+                .withMessage(() -> "waited for " + what + "; the page shows:\n"
+                        + browser.findElement(By.tagName("body")).getText())
+                .until(driver -> condition.getAsBoolean());
+    }
+}

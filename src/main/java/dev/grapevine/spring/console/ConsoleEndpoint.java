@@ -1,0 +1,199 @@
+package dev.grapevine.spring.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.internal.LogSanitizer;
+import dev.grapevine.lease.LeaseHeldException;
+import dev.grapevine.lease.Leases;
+import dev.grapevine.membership.Member;
+import dev.grapevine.queue.JobInfo;
+import dev.grapevine.queue.QueueAdmin;
+import java.io.IOException;
+import java.security.Principal;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletionException;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.actuate.endpoint.Access;
+import org.springframework.boot.actuate.endpoint.SecurityContext;
+import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
+import org.springframework.boot.actuate.endpoint.annotation.Selector;
+import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.util.MimeType;
+import reactor.core.publisher.Mono;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Serves the console's page, data and actions. The operations block, which keeps them off the server's event loop. They
+ * write their own JSON, so that the application's Jackson settings cannot rename what the page reads.
+ *
+ * @param root the last segment of the endpoint's path. The page uses only relative URLs, so that any prefix works
+ */
+@WebEndpoint(id = ConsoleEndpoint.ID, defaultAccess = Access.NONE)
+record ConsoleEndpoint(
+        StatusReader reader,
+        Supplier<Leases> leases,
+        String root,
+        boolean canAct,
+        Predicate<SecurityContext> showsValues) {
+
+    static final String ID = "grapevineconsole";
+    static final String FILES = "META-INF/grapevine/console/";
+
+    private static final Logger LOG = LoggerFactory.getLogger(ConsoleEndpoint.class);
+    private static final int MAX_PAYLOAD_BYTES = 2_048;
+    private static final String JSON = "application/json";
+    private static final Map<String, String> TYPES =
+            Map.of("js", "text/javascript", "css", "text/css", "svg", "image/svg+xml");
+
+    record JobRow(
+            String id,
+            int attempts,
+            String error,
+            Instant time,
+            @Nullable String worker,
+            int bytes,
+            @Nullable String payload) {}
+
+    @ReadOperation(produces = "text/html")
+    public WebEndpointResponse<byte[]> page() throws IOException {
+        return respond(
+                200,
+                "text/html",
+                file("index.html")
+                        .getContentAsString(UTF_8)
+                        .replace("{root}", root)
+                        .getBytes(UTF_8));
+    }
+
+    @ReadOperation(produces = {"text/javascript", "text/css", "image/svg+xml"})
+    public WebEndpointResponse<byte[]> asset(@Selector String folder, @Selector String name) throws IOException {
+        String type = name.matches("[a-z]+\\.[a-z]+") ? TYPES.get(name.substring(name.indexOf('.') + 1)) : null;
+        return type != null && folder.equals("assets") && file(name).exists()
+                ? respond(200, type, file(name).getContentAsByteArray())
+                : new WebEndpointResponse<>(404);
+    }
+
+    private static ClassPathResource file(String name) {
+        return new ClassPathResource(FILES + name, ConsoleEndpoint.class.getClassLoader());
+    }
+
+    @ReadOperation(produces = JSON)
+    public WebEndpointResponse<byte[]> read(
+            SecurityContext user,
+            @Selector String view,
+            @Nullable String name,
+            @Nullable String state,
+            @Nullable String filter,
+            @Nullable Integer offset,
+            @Nullable Integer limit) {
+        return json(() -> switch (view) {
+            case "status" -> reader.read(canAct, Objects.requireNonNullElse(filter, ""), limit);
+            case "locks" -> reader.locks(Objects.requireNonNullElse(filter, ""), offset, limit);
+            case "jobs" -> Page.of(await(admin(name).jobs(stateOf(state))), offset, limit, job -> row(job, user));
+            default -> throw new IllegalArgumentException("The views are status, jobs and locks");
+        });
+    }
+
+    private static JobInfo.State stateOf(@Nullable String name) {
+        return Stream.of(JobInfo.State.values())
+                .filter(state -> state.name().equalsIgnoreCase(name))
+                .findFirst()
+                .orElseThrow(() ->
+                        new IllegalArgumentException("state must be waiting, running, delayed, retrying or dead"));
+    }
+
+    private JobRow row(JobInfo job, SecurityContext user) {
+        int bytes = job.payload().length();
+        String payload = showsValues.test(user)
+                ? job.payload().slice(0, Math.min(bytes, MAX_PAYLOAD_BYTES)).utf8()
+                : null;
+        return new JobRow(
+                job.id(),
+                job.attempts(),
+                job.error(),
+                job.time(),
+                job.worker().map(Member::name).orElse(null),
+                bytes,
+                payload);
+    }
+
+    /** The Actuator requires a JSON content type for it, which another site cannot send without a CORS preflight. */
+    @WriteOperation(produces = JSON)
+    public WebEndpointResponse<byte[]> act(
+            @Nullable Principal user, @Selector String action, @Nullable String name, @Nullable String id) {
+        String entry = LogSanitizer.sanitize(
+                (user == null ? "An anonymous user" : "User '" + user.getName() + "'") + " requested " + action
+                        + (name == null ? "" : " on '" + name + "'") + (id == null ? "" : ", job " + id));
+        LOG.info("{}", entry);
+        return json(() -> {
+            Mono<?> change = change(action, name, id);
+            if (!reader.node().initialSync().isReady()) {
+                throw new IllegalStateException("This instance is not ready. Retry, or ask another instance");
+            }
+            Object result = await(change);
+            return Map.of("changed", result instanceof Boolean found ? (Object) (found ? 1 : 0) : result);
+        });
+    }
+
+    private Mono<?> change(String action, @Nullable String name, @Nullable String id) {
+        Grapevine node = reader.node();
+        return switch (action) {
+            case "retry-job" -> admin(name).retry(required(id, "id"));
+            case "drop-job" -> admin(name).drop(required(id, "id"));
+            case "cancel-job" -> admin(name).cancel(required(id, "id"));
+            case "retry-dead-jobs" -> admin(name).retryAll();
+            case "drop-dead-jobs" -> admin(name).dropAll();
+            case "run-task" -> leases.get().runNow(required(name, "name")).hasElements();
+            case "drop-store" -> node.dropStore(required(name, "name"));
+            case "retire-members" -> node.retireAbsentMembers();
+            default -> throw new IllegalArgumentException("There is no such action");
+        };
+    }
+
+    private QueueAdmin admin(@Nullable String queue) {
+        return reader.node().queueAdmin(required(queue, "name"));
+    }
+
+    private static String required(@Nullable String value, String parameter) {
+        if (value == null) {
+            throw new IllegalArgumentException("The parameter '" + parameter + "' is missing");
+        }
+        return value;
+    }
+
+    /** Ignores interrupts, so that a lost client does not end an action halfway. */
+    private static <T> T await(Mono<T> result) {
+        return Objects.requireNonNull(result.toFuture().join());
+    }
+
+    private static WebEndpointResponse<byte[]> json(Supplier<Object> body) {
+        try {
+            return respond(200, JSON, JsonMapper.shared().writeValueAsBytes(body.get()));
+        } catch (RuntimeException thrown) {
+            Throwable error =
+                    thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
+            LOG.debug("Refused a request to the console", error);
+            int status =
+                    error instanceof IllegalArgumentException ? 400 : error instanceof LeaseHeldException ? 409 : 503;
+            return respond(
+                    status,
+                    JSON,
+                    JsonMapper.shared().writeValueAsBytes(Map.of("error", String.valueOf(error.getMessage()))));
+        }
+    }
+
+    private static WebEndpointResponse<byte[]> respond(int status, String type, byte[] body) {
+        return new WebEndpointResponse<>(body, status, new MimeType(MimeType.valueOf(type), UTF_8));
+    }
+}

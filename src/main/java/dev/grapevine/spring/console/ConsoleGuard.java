@@ -1,0 +1,108 @@
+package dev.grapevine.spring.console;
+
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.server.reactive.ServerHttpRequest;
+import org.springframework.web.server.ServerWebExchange;
+import org.springframework.web.server.WebFilter;
+import org.springframework.web.server.WebFilterChain;
+import org.springframework.web.servlet.HandlerInterceptor;
+import org.springframework.web.util.pattern.PathPattern;
+import reactor.core.publisher.Mono;
+
+/**
+ * Does what an Actuator operation cannot: sets the security headers, refuses actions from other sites, and passes Spring
+ * Security's CSRF token to the page. The page asks for the token only before an action, because it may create a session.
+ */
+final class ConsoleGuard {
+
+    private static final String TOKEN_PARAMETER = "csrf";
+    private static final String TOKEN_HEADER = "Grapevine-Csrf";
+    private static final Map<String, String> HEADERS = Map.of(
+            "Content-Security-Policy",
+            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none';"
+                    + " form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'",
+            "X-Content-Type-Options",
+            "nosniff",
+            HttpHeaders.CACHE_CONTROL,
+            "no-store");
+
+    private ConsoleGuard() {}
+
+    /**
+     * Browsers omit {@code Sec-Fetch-Site} on plain HTTP, and a proxy may rewrite {@code Host}. So {@code Origin} decides
+     * only if CORS is granted, without which another site cannot send JSON.
+     */
+    private static boolean admit(
+            String method,
+            Function<String, @Nullable String> request,
+            boolean grantsCors,
+            BiConsumer<String, String> response) {
+        HEADERS.forEach(response);
+        String site = request.apply("Sec-Fetch-Site");
+        String origin = request.apply(HttpHeaders.ORIGIN);
+        boolean isForeign = site != null
+                ? !site.equals("same-origin") && !site.equals("none")
+                : grantsCors && origin != null && !origin.endsWith("//" + request.apply(HttpHeaders.HOST));
+        return !isForeign || !method.equals("POST");
+    }
+
+    record ReactiveFilter(PathPattern path) implements WebFilter {
+
+        @Override
+        public Mono<Void> filter(ServerWebExchange exchange, WebFilterChain chain) {
+            ServerHttpRequest request = exchange.getRequest();
+            if (!path.matches(request.getPath().pathWithinApplication())) {
+                return chain.filter(exchange);
+            }
+            HttpHeaders headers = exchange.getResponse().getHeaders();
+            boolean grantsCors = headers.getAccessControlAllowOrigin() != null;
+            if (!admit(request.getMethod().name(), request.getHeaders()::getFirst, grantsCors, headers::set)) {
+                exchange.getResponse().setStatusCode(HttpStatus.FORBIDDEN);
+                return Mono.empty();
+            }
+            Mono<?> token = request.getQueryParams().containsKey(TOKEN_PARAMETER)
+                    ? exchange.getAttributeOrDefault(
+                            "org.springframework.security.web.server.csrf.CsrfToken", Mono.empty())
+                    : Mono.empty();
+            return token.doOnNext(found -> headers.set(TOKEN_HEADER, Tokens.describe(found)))
+                    .then(Mono.defer(() -> chain.filter(exchange)));
+        }
+    }
+
+    /** Unlike a servlet filter, an interceptor also applies on a separate management port. */
+    static final class ServletInterceptor implements HandlerInterceptor {
+
+        @Override
+        public boolean preHandle(HttpServletRequest request, HttpServletResponse response, Object handler) {
+            boolean grantsCors = response.containsHeader(HttpHeaders.ACCESS_CONTROL_ALLOW_ORIGIN);
+            if (!admit(request.getMethod(), request::getHeader, grantsCors, response::setHeader)) {
+                response.setStatus(HttpStatus.FORBIDDEN.value());
+                return false;
+            }
+            Object token = request.getAttribute("org.springframework.security.web.csrf.CsrfToken");
+            if (token != null && request.getParameter(TOKEN_PARAMETER) != null) {
+                response.setHeader(TOKEN_HEADER, Tokens.describe(token));
+            }
+            return true;
+        }
+    }
+
+    /** Loaded only if the application has Spring Security. */
+    private static final class Tokens {
+
+        static String describe(Object token) {
+            if (token instanceof org.springframework.security.web.server.csrf.CsrfToken reactive) {
+                return reactive.getHeaderName() + " " + reactive.getToken();
+            }
+            var servlet = (org.springframework.security.web.csrf.CsrfToken) token;
+            return servlet.getHeaderName() + " " + servlet.getToken();
+        }
+    }
+}

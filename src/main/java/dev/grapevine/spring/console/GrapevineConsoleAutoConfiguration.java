@@ -1,0 +1,151 @@
+package dev.grapevine.spring.console;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.lease.Leases;
+import dev.grapevine.protocol.step.Filling;
+import dev.grapevine.runtime.SystemEnvironment;
+import dev.grapevine.spring.GrapevineAutoConfiguration;
+import dev.grapevine.spring.GrapevineLifecycle;
+import dev.grapevine.spring.support.HealthDetails;
+import dev.grapevine.spring.support.ManagedNode;
+import dev.grapevine.spring.support.OnEnabled;
+import dev.grapevine.spring.support.ScheduledTasks;
+import dev.grapevine.storage.StorageStatus;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.RuntimeHintsRegistrar;
+import org.springframework.aot.hint.annotation.RegisterReflectionForBinding;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
+import org.springframework.boot.actuate.autoconfigure.endpoint.web.WebEndpointProperties;
+import org.springframework.boot.actuate.endpoint.Access;
+import org.springframework.boot.actuate.endpoint.EndpointAccessResolver;
+import org.springframework.boot.actuate.endpoint.EndpointId;
+import org.springframework.boot.actuate.endpoint.Show;
+import org.springframework.boot.actuate.endpoint.web.PathMapper;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.ImportRuntimeHints;
+import org.springframework.core.env.Environment;
+import org.springframework.web.server.WebFilter;
+import org.springframework.web.servlet.handler.MappedInterceptor;
+import org.springframework.web.util.pattern.PathPatternParser;
+import reactor.core.publisher.Mono;
+
+/**
+ * Auto-configures the console if its own {@code access} property is set, so that an application that has opened all
+ * endpoints does not gain it by an upgrade. An instance without a web server only reports to the others.
+ */
+@AutoConfiguration(after = GrapevineAutoConfiguration.class)
+@Conditional(OnEnabled.class)
+@ConditionalOnClass(
+        name = {
+            "org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint",
+            "org.springframework.boot.health.contributor.ReactiveHealthIndicator",
+            "tools.jackson.databind.json.JsonMapper"
+        })
+@ConditionalOnBean(Grapevine.class)
+@ConditionalOnProperty(GrapevineConsoleAutoConfiguration.PREFIX + "access")
+@ConditionalOnAvailableEndpoint(ConsoleEndpoint.class)
+@Import(ManagedNode.class)
+@ImportRuntimeHints(GrapevineConsoleAutoConfiguration.Hints.class)
+@RegisterReflectionForBinding({
+    StatusReader.Status.class,
+    InstanceReporter.Report.class,
+    ConsoleEndpoint.JobRow.class,
+    Filling.class,
+    StorageStatus.class
+})
+class GrapevineConsoleAutoConfiguration {
+
+    static final String PREFIX = "management.endpoint." + ConsoleEndpoint.ID + ".";
+
+    @Bean
+    @ConditionalOnMissingBean
+    IncidentRecorder grapevineIncidentRecorder() {
+        return new IncidentRecorder(SystemEnvironment.wallClock());
+    }
+
+    @Bean
+    InstanceReporter grapevineInstanceReporter(
+            Grapevine node,
+            IncidentRecorder recorder,
+            ObjectProvider<ScheduledTasks> tasks,
+            ObjectProvider<HealthDetails> details,
+            Environment environment) {
+        return new InstanceReporter(
+                node, recorder, tasks, details, environment.getProperty("spring.application.version"));
+    }
+
+    @Bean
+    GrapevineLifecycle grapevineConsoleLifecycle(ManagedNode node, InstanceReporter reporter) {
+        return GrapevineLifecycle.companion(
+                "console", node.step(same -> Mono.fromRunnable(reporter::serve)), Mono.empty());
+    }
+
+    @Bean
+    @ConditionalOnWebApplication
+    @ConditionalOnMissingBean
+    ConsoleEndpoint grapevineConsoleEndpoint(
+            InstanceReporter reporter,
+            ObjectProvider<Leases> leases,
+            EndpointAccessResolver access,
+            ApplicationContext context) {
+        Binder properties = Binder.get(context.getEnvironment());
+        Show values = properties.bind(PREFIX + "show-values", Show.class).orElse(Show.NEVER);
+        Set<String> roles =
+                properties.bind(PREFIX + "roles", Bindable.setOf(String.class)).orElse(Set.of());
+        String path = path(context);
+        return new ConsoleEndpoint(
+                new StatusReader(reporter.node(), reporter, SystemEnvironment.wallClock()),
+                leases::getObject,
+                path.substring(path.lastIndexOf('/') + 1),
+                access.accessFor(EndpointId.of(ConsoleEndpoint.ID), Access.NONE) == Access.UNRESTRICTED,
+                user -> values.isShown(user, roles));
+    }
+
+    /** Avoids {@code PathMappedEndpoints}, which would create every endpoint before the handler mappings. */
+    private static String path(ApplicationContext context) {
+        String root = PathMapper.getRootPath(
+                context.getBeanProvider(PathMapper.class).orderedStream().toList(), EndpointId.of(ConsoleEndpoint.ID));
+        return context.getBean(WebEndpointProperties.class).getBasePath() + "/" + root.replaceAll("^/|/$", "");
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
+    static class WebFlux {
+        @Bean
+        WebFilter grapevineConsoleFilter(ApplicationContext context) {
+            return new ConsoleGuard.ReactiveFilter(PathPatternParser.defaultInstance.parse(path(context) + "/**"));
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+    @ConditionalOnClass(name = "org.springframework.web.servlet.DispatcherServlet")
+    static class Mvc {
+        @Bean
+        MappedInterceptor grapevineConsoleInterceptor(ApplicationContext context) {
+            return new MappedInterceptor(new String[] {path(context) + "/**"}, new ConsoleGuard.ServletInterceptor());
+        }
+    }
+
+    static final class Hints implements RuntimeHintsRegistrar {
+        @Override
+        public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
+            hints.resources().registerPattern(ConsoleEndpoint.FILES + "*");
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package dev.grapevine.spring.console;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.codec.JsonCodec;
+import dev.grapevine.lease.ScheduledRun;
+import dev.grapevine.membership.LinkState;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.request.CallOptions;
+import dev.grapevine.request.RequestService;
+import dev.grapevine.spring.GrapevineHealthIndicator;
+import dev.grapevine.spring.support.HealthDetails;
+import dev.grapevine.spring.support.ScheduledTask;
+import dev.grapevine.spring.support.ScheduledTasks;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Reports what only this instance knows, and asks the others for the same, so that any instance can show the whole
+ * cluster. Reports travel as JSON trees, which keep the fields of other versions.
+ */
+record InstanceReporter(
+        Grapevine node,
+        IncidentRecorder recorder,
+        ObjectProvider<ScheduledTasks> tasks,
+        ObjectProvider<HealthDetails> details,
+        @Nullable String version) {
+
+    static final int MAX_MEMBERS = 64;
+
+    private static final String SERVICE = "grapevine.console";
+    private static final int MAX_TASKS_FOR_PEERS = 32;
+    private static final CallOptions CALL = CallOptions.defaults().withTimeout(Duration.ofSeconds(2));
+
+    record Report(
+            @Nullable String version,
+            @Nullable String library,
+            boolean ready,
+            Map<String, Object> health,
+            Map<String, LinkState> links,
+            IncidentRecorder.@Nullable Budget budget,
+            List<IncidentRecorder.Incident> incidents,
+            List<Task> tasks) {}
+
+    record Task(String name, @Nullable Run last, @Nullable Instant next, ScheduledTask.@Nullable Failure failure) {}
+
+    record Run(Instant started, String member, ScheduledRun.Status status, int failures) {}
+
+    /** Does not wait for the registration, and ignores a node that is stopping or already serves another context. */
+    void serve() {
+        service()
+                .serve(request -> report(MAX_TASKS_FOR_PEERS))
+                .onErrorComplete()
+                .subscribe();
+    }
+
+    private RequestService<String, JsonNode> service() {
+        return node.service(SERVICE, Codecs.utf8(), JsonCodec.of(JsonNode.class));
+    }
+
+    /** Returns the reports by member. Asks only linked peers, so that looking opens no connection. */
+    Mono<Map<MemberId, JsonNode>> collect(List<Member> linked) {
+        RequestService<String, JsonNode> service = service();
+        List<Member> responders = service.responders();
+        return Flux.fromIterable(linked)
+                .filter(peer -> responders.stream().anyMatch(other -> other.id().equals(peer.id())))
+                .flatMap(peer -> service.with(CALL.withMember(peer))
+                        .request("")
+                        .onErrorReturn(JsonMapper.shared().nullNode())
+                        .map(report -> Map.entry(peer.id(), report)))
+                .mergeWith(report(Integer.MAX_VALUE)
+                        .map(report -> Map.entry(node.self().id(), report)))
+                .collectMap(Map.Entry::getKey, Map.Entry::getValue);
+    }
+
+    private Mono<JsonNode> report(int maxTasks) {
+        return new GrapevineHealthIndicator(node).health().map(result -> {
+            Map<String, Object> health = new LinkedHashMap<>(result.getDetails());
+            details.forEach(feature -> health.putAll(feature.healthDetails()));
+            Map<String, LinkState> links = new LinkedHashMap<>();
+            node.links().stream()
+                    .limit(MAX_MEMBERS)
+                    .forEach(link -> links.put(link.peer().id().toString(), link.state()));
+            List<Task> failingFirst = tasks.stream()
+                    .flatMap(each -> each.list().stream())
+                    .map(InstanceReporter::view)
+                    .sorted(Comparator.comparing(task -> task.last == null || task.last.failures == 0))
+                    .limit(maxTasks)
+                    .toList();
+            String library = Grapevine.class.getPackage().getImplementationVersion();
+            boolean ready = node.initialSync().isReady();
+            return JsonMapper.shared()
+                    .valueToTree(new Report(
+                            version,
+                            library,
+                            ready,
+                            health,
+                            links,
+                            recorder.budget,
+                            recorder.incidents(),
+                            failingFirst));
+        });
+    }
+
+    private static Task view(ScheduledTask task) {
+        Run last = task.lastRun()
+                .map(run -> new Run(run.started(), run.member(), run.status(), run.failures()))
+                .orElse(null);
+        return new Task(task.name(), last, task.nextRun().orElse(null), task.lastFailure());
+    }
+}

@@ -1,0 +1,229 @@
+package dev.grapevine.spring.console;
+
+import static java.util.Comparator.comparing;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.membership.LinkState;
+import dev.grapevine.membership.LinkStatus;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.membership.MemberStatus;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.membership.Quorum;
+import dev.grapevine.queue.QueueStats;
+import dev.grapevine.replicated.Comparison;
+import dev.grapevine.replicated.StoreStats;
+import dev.grapevine.spring.console.IncidentRecorder.Failure;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/** Builds the facts of one refresh on the calling thread. The page derives the problems from them. */
+record StatusReader(Grapevine node, InstanceReporter reporter, InstantSource clock) {
+
+    private static final int MAX_PROBLEMS = 10;
+
+    /** Normal traffic leaves writes in flight and jobs waiting for less than this. */
+    private static final int SETTLE_SECONDS = 10;
+
+    /** The lists of problems do not depend on the filter. */
+    record Status(
+            String cluster,
+            String self,
+            Instant now,
+            boolean canAct,
+            @Nullable Quorum quorum,
+            int memberCount,
+            List<MemberRow> members,
+            Page<StoreRow> stores,
+            Page<QueueRow> queues,
+            Page<LockRow> locks,
+            Page<Agreement> lagging,
+            Page<QueueRow> troubled) {}
+
+    /** @param silent whether the member has the console, but did not answer in time */
+    record MemberRow(
+            String id,
+            String name,
+            String address,
+            MemberStatus status,
+            @Nullable Instant since,
+            @Nullable Link link,
+            boolean silent,
+            @Nullable JsonNode report) {}
+
+    record Link(LinkState state, @Nullable Double roundTripMillis, long backlogBytes) {}
+
+    record StoreRow(String name, String type, long entries, long bytes, List<Agreement> peers) {}
+
+    record Agreement(String store, String peer, Instant at, long missing, Instant since) {}
+
+    record QueueRow(
+            String name,
+            Map<String, Long> jobs,
+            long bytes,
+            @Nullable Instant waitingSince,
+            int workers) {}
+
+    record LockRow(String name, @Nullable String holder, Instant since, long ageSeconds) {}
+
+    Status read(boolean canAct, String filter, @Nullable Integer limit) {
+        List<MemberRow> members = members();
+        Instant now = clock.instant();
+        Instant settled = now.minusSeconds(SETTLE_SECONDS);
+        List<Comparison> comparisons = node.latestComparisons();
+        List<Comparison> lagging = comparisons.stream()
+                .filter(each ->
+                        Objects.requireNonNullElse(each.differsSince(), now).isBefore(settled))
+                .sorted(comparing(Comparison::map))
+                .toList();
+        Map<String, List<Agreement>> peers =
+                comparisons.stream().map(this::agreement).collect(Collectors.groupingBy(Agreement::store));
+        List<StoreStats> stores = matching(node.storeStats(), StoreStats::name, filter);
+        stores.sort(comparing(StoreStats::bytes).reversed());
+        List<QueueStats> queues = node.queueStats();
+        List<QueueStats> troubled = queues.stream()
+                .filter(queue -> queue.dead() + queue.retrying() > 0
+                        || queue.waitingSince().orElse(now).isBefore(settled))
+                .sorted(comparing(queue -> queue.dead() == 0))
+                .toList();
+        return new Status(
+                node.cluster(),
+                node.self().id().toString(),
+                now,
+                canAct,
+                quorum(),
+                node.members().size(),
+                members,
+                Page.of(
+                        stores,
+                        0,
+                        limit,
+                        store -> new StoreRow(
+                                store.name(),
+                                store.type(),
+                                store.entries(),
+                                store.bytes(),
+                                peers.getOrDefault(store.name(), List.of()))),
+                Page.of(matching(queues, QueueStats::queue, filter), 0, limit, this::row),
+                locks(filter, 0, limit),
+                Page.of(lagging, 0, MAX_PROBLEMS, this::agreement),
+                Page.of(troubled, 0, MAX_PROBLEMS, this::row));
+    }
+
+    Page<LockRow> locks(String filter, @Nullable Integer offset, @Nullable Integer limit) {
+        long now = clock.instant().getEpochSecond();
+        return Page.of(
+                matching(node.heldLeases(), lease -> lease.name(), filter),
+                offset,
+                limit,
+                lease -> new LockRow(
+                        lease.name(),
+                        lease.holder().map(Member::name).orElse(null),
+                        lease.since(),
+                        Math.max(0, now - lease.since().getEpochSecond())));
+    }
+
+    private static <T> List<T> matching(List<T> all, Function<T, String> name, String filter) {
+        String part = filter.strip().toLowerCase(Locale.ROOT);
+        List<T> found = new ArrayList<>(all);
+        found.removeIf(each -> !name.apply(each).toLowerCase(Locale.ROOT).contains(part));
+        return found;
+    }
+
+    private @Nullable Quorum quorum() {
+        try {
+            return node.currentQuorum();
+        } catch (IllegalStateException noExpectedMembers) {
+            return null;
+        }
+    }
+
+    /** Returns this member, its linked peers, further members up to the limit, and the dead that have no successor. */
+    private List<MemberRow> members() {
+        Member self = node.self();
+        Map<MemberId, LinkStatus> links = new HashMap<>();
+        node.links().forEach(link -> links.put(link.peer().id(), link));
+        List<Member> present = new ArrayList<>(node.members());
+        present.removeIf(member -> member.id().equals(self.id()));
+        present.sort(comparing(member -> !links.containsKey(member.id())));
+        present.add(0, self);
+        List<Member> shown =
+                new ArrayList<>(present.subList(0, Math.min(present.size(), InstanceReporter.MAX_MEMBERS)));
+        Map<MemberId, JsonNode> reports = reporter.collect(shown.stream()
+                        .filter(member -> links.containsKey(member.id()))
+                        .toList())
+                .toFuture()
+                .join();
+        Map<Origin, Failure> failures = new HashMap<>();
+        for (Failure failure : reporter.recorder().failures()) {
+            Member failed = failure.member();
+            failures.put(failed.origin(), failure);
+            if (failure.status() == MemberStatus.DEAD
+                    && present.stream().noneMatch(member -> succeeds(member, failed))) {
+                shown.removeIf(earlier -> succeeds(failed, earlier));
+                shown.add(failed);
+            }
+        }
+        return shown.stream()
+                .sorted(comparing(Member::name).thenComparing(Member::origin))
+                .map(member ->
+                        row(member, failures.get(member.origin()), links.get(member.id()), reports.get(member.id())))
+                .toList();
+    }
+
+    private static boolean succeeds(Member member, Member failed) {
+        return member.id().equals(failed.id()) || member.address().equals(failed.address());
+    }
+
+    private static MemberRow row(
+            Member member, @Nullable Failure failure, @Nullable LinkStatus link, @Nullable JsonNode report) {
+        return new MemberRow(
+                member.id().toString(),
+                member.name(),
+                member.address().toString(),
+                failure == null ? MemberStatus.ALIVE : failure.status(),
+                failure == null ? null : failure.since(),
+                link == null
+                        ? null
+                        : new Link(
+                                link.state(),
+                                link.roundTrip()
+                                        .map(time -> time.toNanos() / 1e6)
+                                        .orElse(null),
+                                link.backlogBytes()),
+                report != null && report.isNull(),
+                report);
+    }
+
+    private Agreement agreement(Comparison found) {
+        long missing = found.missingHere() + found.missingThere();
+        return new Agreement(
+                found.map(),
+                found.peer().id().toString(),
+                found.at(),
+                missing,
+                reporter.recorder().since(found));
+    }
+
+    private QueueRow row(QueueStats queue) {
+        Map<String, Long> jobs = Map.of(
+                "waiting", queue.waiting() - queue.running(),
+                "running", queue.running(),
+                "delayed", queue.delayed(),
+                "retrying", queue.retrying(),
+                "dead", queue.dead());
+        int workers = node.queueAdmin(queue.queue()).workers().size();
+        return new QueueRow(
+                queue.queue(), jobs, queue.bytes(), queue.waitingSince().orElse(null), workers);
+    }
+}

@@ -1,0 +1,135 @@
+// Refreshes the page, and handles its buttons.
+
+import {byId, count, duration, html, render} from './dom.js';
+import {problemsOf} from './problems.js';
+import * as sections from './sections.js';
+import {act, read} from './server.js';
+
+const INTERVAL = 2000;
+const STALE_AFTER = 12000;
+
+/** For each action: the question to ask first, and the message for the number of changes. */
+const ACTIONS = {
+  'retry-job': () => [null, n => n ? 'The job is enqueued again.' : 'The job is no longer dead.'],
+  'drop-job': ({id}) => [`Delete the dead job “${id}”? This cannot be undone.`, n => n ? 'The job is deleted.' : 'The job is no longer dead.'],
+  'cancel-job': ({id}) => [`Cancel the job “${id}”? It is deleted, but an attempt that has started finishes.`, n => n ? 'The job is cancelled.' : 'The job has already ended.'],
+  'retry-dead-jobs': ({name}) => [`Run all dead jobs of “${name}” again?`, n => `Enqueued ${count(n, 'job')} again.`],
+  'drop-dead-jobs': ({name}) => [`Delete all dead jobs of “${name}”? This cannot be undone.`, n => `Deleted ${count(n, 'job')}.`],
+  'run-task': ({name}) => [`Run the task “${name}” now?`, () => 'The task has started.'],
+  'drop-store': ({name}) => [`Delete all entries of “${name}” on all instances? This cannot be undone.`, n => n ? 'The store is dropped.' : 'The store was empty.'],
+  'retire-members': () => ['Stop counting the absent members toward a majority? First make sure that they have stopped. If they are only cut off, both sides could hold the same lock. Writes that only they hold will be missing.',
+    n => `Retired ${count(n, 'member')}.`]
+};
+
+/** The reader's place, which the URL's fragment keeps across a reload. */
+const view = {filter: '', limit: 20, queue: '', state: 'dead', offset: 0, ...Object.fromEntries(new URLSearchParams(location.hash.slice(1)))};
+const outsiders = new Map();
+let shown, jobs, timer, failure, resultTimer;
+let failures = 0;
+let round = 0;
+
+const millisSince = answer => performance.now() - answer.receivedAt;
+const sees = (one, other) => one.members.some(member => member.id === other.self && member.status !== 'DEAD') || one.members.length < one.memberCount;
+
+/** Behind a balancer, stays with one instance while its answers are recent, and prefers the larger side of a partition. */
+function accept(answer, isUrgent) {
+  answer.receivedAt = performance.now();
+  const isPeer = !shown || sees(shown, answer) || sees(answer, shown);
+  if (!shown || answer.self === shown.self || answer.memberCount > shown.memberCount || millisSince(shown) > (isPeer ? 5000 : 10000) || (isPeer && isUrgent)) shown = answer;
+  outsiders.delete(answer.self);
+  const isLeaving = answer.members.find(member => member.id === answer.self).report?.health.state === 'LEFT';
+  if (!isPeer && !isLeaving) outsiders.set(answer.self, answer);
+  for (const [id, each] of outsiders) if (millisSince(each) > 30000 || sees(shown, each)) outsiders.delete(id);
+}
+
+async function refresh(isUrgent) {
+  clearTimeout(timer);
+  const current = ++round;
+  const {filter, limit, queue, state, offset} = view;
+  const [status, page] = await Promise.allSettled([
+    read('status', {filter, limit}), queue && read('jobs', {name: queue, state, offset, limit: sections.JOBS_PER_PAGE})]);
+  if (current !== round) return;
+  if (!document.hidden) timer = setTimeout(refresh, INTERVAL);
+  failure = status.reason;
+  failures = failure ? failures + 1 : 0;
+  if (!failure) accept(status.value, isUrgent);
+  jobs = page.value || (jobs?.items.length ? jobs : {items: [], error: page.reason?.message});
+  if (page.value?.offset > 0 && jobs.items.length === 0) navigate({offset: Math.max(0, jobs.total - sections.JOBS_PER_PAGE)});
+  draw();
+}
+
+function draw() {
+  const isStale = failures >= (shown ? 3 : 1) || (shown && millisSince(shown) > STALE_AFTER);
+  const reason = !failure ? 'Waiting for an answer' : failure.name === 'Error' ? failure.message : 'The instance does not answer';
+  document.body.dataset.state = isStale ? 'stale' : shown ? 'live' : 'connecting';
+  byId('stale').hidden = !isStale;
+  render(byId('stale'), isStale && `${shown ? 'This data is stale' : 'No data'}. ${reason}. Retrying.`);
+  if (!shown) return;
+  const problems = problemsOf(shown, [...outsiders.values()]);
+  const self = shown.members.find(member => member.id === shown.self);
+  document.title = `${isStale ? '(stale) ' : problems.length ? `(${problems.length}) ` : ''}${shown.cluster} · Grapevine console`;
+  document.querySelector('main').hidden = false;
+  render(byId('cluster'), shown.cluster);
+  render(byId('source'), 'Answered by ', html('span', {class: 'name'}, self.name), `, ${duration(millisSince(shown) / 1000)} ago`, !shown.canAct && ' · read-only');
+  render(byId('problems'), sections.attention(shown, problems, isStale));
+  render(byId('mesh'), sections.drawing(shown));
+  for (const id of ['members', 'stores', 'queues', 'tasks', 'locks']) render(byId(id), sections[id](shown, view));
+  byId('jobs').hidden = !view.queue;
+  render(byId('jobs'), view.queue && sections.jobs(shown, view, jobs));
+}
+
+function navigate(change) {
+  Object.assign(view, change);
+  history.replaceState(null, '', `#${new URLSearchParams(view)}`);
+  if ('state' in change || 'queue' in change) jobs = undefined;
+  if (byId('filter').value !== view.filter) byId('filter').value = view.filter;
+  draw();
+  refresh(true);
+}
+
+function confirmed(question, label) {
+  const dialog = byId('confirm');
+  render(byId('question'), question);
+  render(byId('yes'), label);
+  dialog.returnValue = '';
+  dialog.showModal();
+  return new Promise(resolve => dialog.addEventListener('close', () => resolve(dialog.returnValue === 'yes'), {once: true}));
+}
+
+function report(text, level, millis) {
+  clearTimeout(resultTimer);
+  byId('result').className = level;
+  render(byId('result'), text);
+  if (millis) resultTimer = setTimeout(() => render(byId('result')), millis);
+}
+
+async function perform(request, label) {
+  const [question, describe] = ACTIONS[request.action](request);
+  if (question && !await confirmed(question, label)) return;
+  report('Working…', 'plain');
+  await act(request).then(
+    ({changed}) => report(describe(changed), 'good', 6000),
+    error => report(`${label} failed: ${error.name === 'Error' ? error.message : 'no answer, so it may have taken effect'}.`, 'critical', 20000));
+  await refresh(true);
+  if (document.activeElement === document.body && request.id) byId('jobs').focus({preventScroll: true}); // its row is gone
+}
+
+document.addEventListener('click', ({target}) => {
+  const button = target.closest('button:not([aria-disabled])');
+  if (button?.dataset.action) perform(JSON.parse(button.dataset.action), button.textContent);
+  if (!button?.dataset.view) return;
+  const change = JSON.parse(button.dataset.view);
+  navigate(change);
+  if (change.queue) byId('jobs').focus();
+  if (change.filter) byId('filter').focus();
+});
+byId('filter').value = view.filter;
+byId('filter').addEventListener('input', ({target}) => {
+  clearTimeout(timer);
+  round++;
+  view.filter = target.value;
+  timer = setTimeout(() => navigate({}), 250);
+});
+document.addEventListener('visibilitychange', () => document.hidden || refresh(true));
+setInterval(() => document.hidden || draw(), 1000);
+refresh();

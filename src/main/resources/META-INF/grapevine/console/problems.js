@@ -1,0 +1,178 @@
+// Derives the problems from a status, each with its remedy. Most mirror an alert rule, without its delay.
+
+import {actionButton, age, count, html, list, number, secondsSince, size, viewButton} from './dom.js';
+import {pairs} from './mesh.js';
+
+const critical = (key, text, remedy, ...buttons) => ({level: 'critical', key, text, remedy, buttons});
+const warning = (key, text, remedy, ...buttons) => ({level: 'warning', key, text, remedy, buttons});
+
+const SESSIONS = {
+  'no-majority': ['too few instances are reachable for a majority', 'Start the missing instances, or restore the network.'],
+  full: ['the sessions have reached their size limit', 'Raise grapevine.sessions.max-size, or shorten the session timeout.'],
+  unavailable: ['they could not be read or saved within the last minute', 'The log names the cause, such as a paused instance or a slow link.']
+};
+
+/** For each check of a member's health details: the level, a sentence with "@" for the members, and the remedy. */
+const HEALTH = {
+  superseded: health => health.joinState === 'SUPERSEDED' && [critical, 'A later process has taken the id or address of @.',
+    'Stop one of the two processes, and give each its own id and advertised address.'],
+  isolated: health => health.isolated && [critical, 'No other member is visible from @.',
+    'If the others are running, check the network and the seeds. It serves stale state meanwhile, and rejoins by itself.'],
+  sync: ({filling, silentSeeds, seeds}) => filling && [warning,
+    `The initial sync ${filling.stage === 'TIMED_OUT' ? 'has timed out' : 'is incomplete'} on @${silentSeeds ? `. No answer from ${list(silentSeeds)}` : filling.missing.length ? `. Missing: ${list(filling.missing)}` : ''}.`,
+    seeds === 'refused' ? 'The cluster refuses it. Correct its certificate, version or seeds.' : 'If this lasts, check DNS, the firewall and the seeds.'],
+  sessions: ({sessions}) => SESSIONS[sessions] && [critical, `Requests with a session get 503 on @, because ${SESSIONS[sessions][0]}.`, SESSIONS[sessions][1]],
+  storage: ({storage}) => storage?.failure && [critical, `The storage cannot be written on @: ${storage.failure}`,
+    'Free or repair the disk. Do not restart the instance, which runs from memory and retries.'],
+  damaged: ({storage}) => storage?.damagedFiles.length && [warning, `Files were damaged or missing at the start of @: ${list(storage.damagedFiles)}.`,
+    'Check the disk, then delete the .damaged files. The peers supply what could not be loaded.'],
+  disk: ({storage}) => storage?.queuedBytes > 12 << 20 && [warning, 'The disk limits the write rate on @.', 'Use a faster disk, or write less.'],
+  diverged: ({diverged}) => diverged && [critical, `The content of ${list(diverged)} on @ differs from a peer’s after the same writes.`,
+    'Rewrite the key that the log names, or restart the instance.'],
+  flapping: ({flapping}) => flapping && [warning, `The connection to ${list(flapping)} is lost repeatedly on @.`, 'Check the load, memory and network at both ends.'],
+  probes: ({score, isolated}) => score >= 3 && !isolated && [warning, 'Probes keep failing on @.', 'Check for CPU throttling, long garbage collections and packet loss.'],
+  clocks: ({clocksAhead}) => clocksAhead && [warning, `The clock of ${list(clocksAhead)} is over a minute ahead of that of @.`, 'Synchronize the clocks.'],
+  certificate: ({certificateDaysLeft: days}) => days < 14 && [days < 3 ? critical : warning,
+    `The certificate of @ ${days < 0 ? 'has expired' : `expires within ${count(days + 1, 'day')}`}.`, 'Renew it. Peers refuse an expired certificate.']
+};
+
+const INCIDENTS = {
+  lost: (n, topic) => [`never received ${count(n, 'message')} of topic “${topic}”`, 'Look for a partition, pause or crash. Raise retainedBytes to bridge longer ones.'],
+  missed: (n, topic) => [`has a subscriber that missed ${count(n, 'message')} of topic “${topic}”`, 'Its log names the cause. Use backpressure for a slow subscriber.'],
+  unserved: (n, service) => [`found no responder for ${count(n, 'request')} to “${service}”`, 'Start an instance that serves it, or check the name.'],
+  rejected: (n, reason) => [`rejected input as ${reason} ${count(n, 'time')}`, 'Its log has the details. Align the certificates, versions, limits or types of the members.']
+};
+
+/** Returns the state of the link between two members as the worse end reports it, or nothing if neither does. */
+export function linkBetween(one, other) {
+  const states = [one.report?.links[other.id], other.report?.links[one.id]];
+  return states.find(state => state && state !== 'HEALTHY') ?? states.find(Boolean);
+}
+
+/** Returns the tasks of all instances, each with its latest error and whether the answering instance can run it. */
+export function tasksOf(status) {
+  const tasks = new Map();
+  for (const member of status.members) {
+    for (const task of member.report?.tasks ?? []) {
+      const known = tasks.get(task.name);
+      const failure = [known?.failure, task.failure].filter(Boolean).sort((a, b) => Date.parse(b.at) - Date.parse(a.at))[0];
+      const isLocal = member.id === status.self;
+      tasks.set(task.name, {...(isLocal ? {...task, isLocal} : known ?? task), failure});
+    }
+  }
+  return [...tasks.values()].sort((a, b) => a.name.localeCompare(b.name));
+}
+
+/** @param outsiders the answers of instances behind the same address that are not members of this cluster */
+export function problemsOf(status, outsiders) {
+  const outside = outsiders.map(other => other.members.find(member => member.id === other.self));
+  const reporting = [...status.members, ...outside].filter(member => member.report);
+  const all = [
+    outside.length > 0 && critical('split', `The instances at this address do not form one cluster. Running, but cut off: ${list(outside.map(member => member.name))}.`,
+      'Check that all have the same cluster name and seeds, and can reach each other’s Grapevine port.'),
+    ...membership(status, outside), ...health(reporting), ...links(status), ...state(status, reporting), ...queues(status), ...tasks(status),
+    ...reporting.flatMap(member => member.report.incidents.filter(each => INCIDENTS[each.kind]).map(each => {
+      const [text, remedy] = INCIDENTS[each.kind](each.count, each.subject);
+      return warning(`${member.id} ${each.kind} ${each.subject}`, `${member.name} ${text}, last ${age(status, each.last)} ago.`, remedy);
+    }))].filter(Boolean);
+  return all.sort((a, b) => a.level.localeCompare(b.level));
+}
+
+function* membership(status, outside) {
+  const {quorum, members, memberCount} = status;
+  if (quorum && !quorum.isMajority) {
+    const isOutvoted = memberCount > quorum.expected / 2 && quorum.present === memberCount;
+    yield critical('majority', `There has been no majority for ${age(status, quorum.since)}, so locks, scheduled tasks and confirmed writes cannot proceed.`,
+      isOutvoted ? 'Absent members still count. If they have stopped for good, retire them.' : 'Start the missing instances, or restore the network.',
+      isOutvoted && actionButton(status, 'Retire absent members', 'retire-members'));
+  } else if (quorum && memberCount < quorum.expected) {
+    yield warning('majority', `Only ${memberCount} of the ${quorum.expected} expected instances are present.`, 'They are a majority. Start the missing ones, or correct grapevine.expected-members.');
+  }
+  for (const member of members.filter(each => !outside.some(other => other.id === each.id))) {
+    if (member.status === 'DEAD') {
+      yield warning(member.id, `${member.name} was declared dead ${age(status, member.since)} ago, without a graceful shutdown.`,
+        `It has crashed, hangs or is cut off. Check the process at ${member.address}, and then the network.`);
+    } else if (member.status === 'SUSPECT' || member.silent) {
+      yield warning(member.id, `${member.name} does not answer.`, 'It may be paused or overloaded. If it stays silent, the others remove it.');
+    }
+  }
+}
+
+/** Members with the same problem share a sentence. */
+function* health(members) {
+  for (const [key, check] of Object.entries(HEALTH)) {
+    const found = new Map();
+    for (const member of members) {
+      const problem = check(member.report.health);
+      if (problem) found.set(problem[1], [problem, [...found.get(problem[1])?.[1] ?? [], member.name]]);
+    }
+    for (const [[level, text, remedy], names] of found.values()) yield level(key, text.replace(/ @/, () => ` ${list(names)}`), remedy);
+  }
+}
+
+/** Blames the member that has the most bad links. */
+function* links(status) {
+  const alive = status.members.filter(member => member.status === 'ALIVE');
+  let bad = pairs(alive).filter(pair => (linkBetween(...pair) ?? 'HEALTHY') !== 'HEALTHY');
+  while (bad.length > 0) {
+    const [member, own] = alive.map(each => [each, bad.filter(pair => pair.includes(each))]).sort((a, b) => b[1].length - a[1].length)[0];
+    const peers = list(own.map(pair => pair.find(end => end !== member).name));
+    const states = [...new Set(own.map(pair => linkBetween(...pair).toLowerCase()))].join(' or ');
+    yield warning(`link ${member.id}`, own.length > 1 ? `The links from ${member.name} to ${peers} are ${states}.` : `The link between ${member.name} and ${peers} is ${states}.`,
+      own.length > 1 ? `Check the bandwidth, packet loss, firewall and CPU of ${member.name}.` : 'Check the network path between them, and the CPU of both.');
+    bad = bad.filter(pair => !pair.includes(member));
+  }
+}
+
+function* state(status, members) {
+  const share = member => member.report.budget ? member.report.budget.bytes / member.report.budget.limit : 0;
+  const [fullest] = [...members].sort((a, b) => share(b) - share(a));
+  if (fullest && share(fullest) > 0.8) {
+    yield (share(fullest) > 0.97 ? critical : warning)('budget',
+      `The replicated state takes ${Math.floor(share(fullest) * 100)} % of its budget of ${size(fullest.report.budget.limit)} on ${fullest.name}. At the limit, writes that grow it are refused.`,
+      'Drop a store or dead jobs, or raise the heap or grapevine.state.budget of all instances. A restart does not help.');
+  }
+  const {total, items: [first]} = status.lagging;
+  if (first) {
+    const peer = status.members.find(member => member.id === first.peer)?.name ?? 'a peer';
+    yield warning('lagging', `Store “${first.store}” has differed from the replica of ${peer} for ${age(status, first.since)}${total > 1 ? `, and ${count(total - 1, 'other replica')} also lag` : ''}.`,
+      'Look for a bad link, rejected input or an overloaded member.', viewButton('Show store', {filter: first.store}));
+  }
+}
+
+function* queues(status) {
+  const {total, items} = status.troubled;
+  for (const {name, jobs, workers, waitingSince} of items) {
+    const show = state => viewButton('Show jobs', {queue: name, state, offset: 0}, {'aria-label': `Show jobs: ${state} in ${name}`});
+    if (jobs.dead > 0) {
+      yield warning(`dead ${name}`, `Queue “${name}” holds ${count(jobs.dead, 'dead job')}.`, 'Read their errors and fix the cause. Then retry or drop them before they expire.',
+        show('dead'), actionButton(status, 'Retry all', 'retry-dead-jobs', name));
+    }
+    if (jobs.retrying > 0) {
+      yield warning(`retrying ${name}`, `Queue “${name}” has ${count(jobs.retrying, 'failed job')} awaiting a retry.`, 'Read their errors, and fix the cause before the attempts are used up.', show('retrying'));
+    }
+    if (waitingSince && workers === 0) {
+      yield warning(`due ${name}`, `Queue “${name}” has ${count(jobs.waiting, 'waiting job')} and no worker.`, 'Start a worker, or check the name of the queue. The jobs are stored meanwhile.', show('waiting'));
+    } else if (waitingSince && secondsSince(status, waitingSince) > 300) {
+      yield warning(`due ${name}`, `A job of queue “${name}” has been due for ${age(status, waitingSince)}.`, 'Look for a job that hangs, add workers, or raise their concurrency.', show(jobs.running ? 'running' : 'waiting'));
+    }
+  }
+  if (total > items.length) yield warning('queues', `${number(total - items.length)} more queues have failed or waiting jobs.`, 'See the queues below.');
+}
+
+function* tasks(status) {
+  for (const {name, last, next, failure, isLocal} of tasksOf(status)) {
+    const run = isLocal && actionButton(status, 'Run now', 'run-task', name);
+    if (last?.status === 'INTERRUPTED') {
+      yield warning(`task ${name}`, `The last run of task “${name}” was interrupted on ${last.member}.`, 'Check what it left undone, then run it again.', run);
+    } else if (last?.failures > 0) {
+      yield warning(`task ${name}`, `Task “${name}” has failed ${last.failures > 1 ? `${number(last.failures)} times in a row` : 'in its last run'}.`,
+        [failure && html('code', {}, failure.error), `Fix the cause, then run it again. The log of ${last.member} has the details.`], run);
+    }
+    if (next && secondsSince(status, next) > 60) {
+      yield last?.status === 'RUNNING'
+        ? warning(`overdue ${name}`, `Task “${name}” has been running on ${last.member} for ${age(status, last.started)}, which holds up its next run.`, 'If it hangs, take a thread dump, and restart that instance.')
+        : warning(`overdue ${name}`, `Task “${name}” has been due for ${age(status, next)}.`, 'There is no majority, or the run was too late to start. The logs say which.', run);
+    }
+  }
+}
