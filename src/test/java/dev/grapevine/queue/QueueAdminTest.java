@@ -105,6 +105,18 @@ class QueueAdminTest {
     }
 
     @Test
+    void aJobIsListedWithItsStateEvenIfAnotherIdExtendsItsOwn() {
+        jobs.work(job -> Mono.error(new IllegalStateException("down")), 1);
+        enqueue("a", ONCE, JobOptions.defaults());
+        enqueue("ab", ONCE, JobOptions.defaults().withDelay(ofHours(1)));
+        enqueue("a\0b", ONCE, JobOptions.defaults().withDelay(ofHours(2)));
+        jobs.cluster.advance(ofSeconds(1));
+
+        assertThat(list(State.DEAD)).extracting(JobInfo::id).containsExactly("a");
+        assertThat(list(State.DELAYED)).extracting(JobInfo::id).containsExactly("ab", "a\0b");
+    }
+
+    @Test
     void jobsAreSortedByDueTime() {
         enqueue("a", ONCE, JobOptions.defaults().withDelay(ofHours(3)));
         enqueue("b", ONCE, JobOptions.defaults().withDelay(ofHours(1)));

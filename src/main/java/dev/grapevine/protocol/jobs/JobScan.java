@@ -20,14 +20,20 @@ public record JobScan(SortedTree<Siblings> store) {
     public void forEach(String queue, Consumer<Found> action) {
         Bytes first = JobFormat.key(queue, "");
         Bytes prefix = first.slice(0, first.length() - 1);
-        for (var entries = store.iterator(prefix); entries.hasNext(); ) {
-            Bytes key = entries.next().getKey();
-            if (!key.startsWith(prefix)) {
-                return;
+        var entries = store.iterator(prefix);
+        var next = entries.hasNext() ? entries.next() : null;
+        while (next != null && next.getKey().startsWith(prefix)) {
+            Bytes key = next.getKey();
+            Siblings value = next.getValue();
+            next = entries.hasNext() ? entries.next() : null;
+            Found job = null;
+            if (JobFormat.isJob(key)) {
+                // A job's state follows it, unless another id extends its own by a zero. This saves a search per job.
+                int order = next == null ? 1 : next.getKey().compareTo(JobFormat.withKind(key, JobFormat.STATE));
+                job = order < 0 ? get(key) : read(key, value, next != null && order == 0 ? next.getValue() : null);
+            } else if (JobFormat.kind(key) == JobFormat.DUPLICATE && entry(key, JobFormat.JOB) == null) {
+                job = get(JobFormat.withKind(key, JobFormat.JOB));
             }
-            boolean isJob = JobFormat.isJob(key)
-                    || (JobFormat.kind(key) == JobFormat.DUPLICATE && entry(key, JobFormat.JOB) == null);
-            Found job = isJob ? get(JobFormat.withKind(key, JobFormat.JOB)) : null;
             if (job != null) {
                 action.accept(job);
             }
@@ -38,8 +44,12 @@ public record JobScan(SortedTree<Siblings> store) {
     public @Nullable Found get(Bytes key) {
         Siblings original = store.get(key);
         Siblings value = original != null ? original : entry(key, JobFormat.DUPLICATE);
-        StoredJob job = value == null ? null : JobFormat.job(value.winner().value());
-        JobState state = job == null ? null : JobTable.stateOf(job, entry(key, JobFormat.STATE));
+        return value == null ? null : read(key, value, entry(key, JobFormat.STATE));
+    }
+
+    private static @Nullable Found read(Bytes key, Siblings value, @Nullable Siblings states) {
+        StoredJob job = JobFormat.job(value.winner().value());
+        JobState state = job == null ? null : JobTable.stateOf(job, states);
         if (job == null || state == null) {
             return null;
         }

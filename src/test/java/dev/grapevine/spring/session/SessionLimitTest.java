@@ -63,6 +63,9 @@ class SessionLimitTest {
                 .map(id -> sessions.user(1, id))
                 .allMatch(user -> user.startsWith("user"));
         assertThat(sessions.store(0).events().count(Event.FULL)).isOne();
+        assertThat(sessions.store(0).healthDetails()).containsEntry("sessions", "full");
+        sessions.cluster.advance(Duration.ofMinutes(1));
+        assertThat(sessions.store(0).healthDetails()).isEmpty();
 
         sessions.request(1, ids.get(0), session -> session.setAttribute("csrf", new byte[3_000]));
         sessions.logout(1, ids.get(0), isWebFlux);

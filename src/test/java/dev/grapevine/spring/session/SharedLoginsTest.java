@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.nimbusds.jose.JOSEException;
 import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
+import dev.grapevine.spring.GrapevineHealthIndicator;
 import dev.grapevine.test.LoopbackCluster;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.net.http.HttpResponse;
@@ -23,6 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.Status;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.session.ReactiveFindByIndexNameSessionRepository;
 import org.springframework.session.ReactiveSessionRepository;
@@ -246,6 +249,13 @@ class SharedLoginsTest {
             assertThat(refusal.statusCode()).isEqualTo(503);
             assertThat(refusal.headers().firstValue("Set-Cookie")).isEmpty();
         }
+        Health health = instances
+                .get(0)
+                .getBean(GrapevineHealthIndicator.class)
+                .health()
+                .block(Await.PATIENCE);
+        assertThat(health.getStatus()).isEqualTo(Status.UP);
+        assertThat(health.getDetails()).containsEntry("sessions", "no-majority");
 
         start();
         start();

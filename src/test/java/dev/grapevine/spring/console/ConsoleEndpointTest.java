@@ -1,0 +1,219 @@
+package dev.grapevine.spring.console;
+
+import static dev.grapevine.spring.console.ConsoleClient.PREFIX;
+import static dev.grapevine.spring.console.ConsoleClient.READ_ONLY;
+import static dev.grapevine.spring.console.ConsoleClient.UNRESTRICTED;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Await;
+import dev.grapevine.LogLines;
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.lease.Leases;
+import dev.grapevine.queue.JobOptions;
+import dev.grapevine.queue.WorkQueue;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.WebApplicationType;
+import reactor.core.Disposable;
+import reactor.core.publisher.Mono;
+import tools.jackson.databind.JsonNode;
+
+@NullMarked
+@Tag("ci")
+@Tag("real-time")
+class ConsoleEndpointTest {
+
+    private static final String JOBS = "/jobs?name=mails&state=delayed";
+    private static final String JOB = "{\"name\":\"mails\",\"id\":\"reminder\"}";
+
+    WebApplicationType type() {
+        return WebApplicationType.REACTIVE;
+    }
+
+    private ConsoleClient run(String... properties) {
+        return new ConsoleClient(type(), properties);
+    }
+
+    private static WorkQueue<String> enqueue(ConsoleClient console) {
+        WorkQueue<String> queue = console.node.queue("mails", Codecs.utf8());
+        queue.enqueue("private text", JobOptions.defaults().withId("reminder").withDelay(Duration.ofHours(1)))
+                .block(Await.PATIENCE);
+        return queue;
+    }
+
+    private static String basic(String user) {
+        return "Basic " + Base64.getEncoder().encodeToString((user + ":secret").getBytes(UTF_8));
+    }
+
+    @Test
+    void openingAllEndpointsDoesNotEnableTheConsole() {
+        try (ConsoleClient console = run("management.endpoints.access.default=unrestricted")) {
+            assertThat(console.get("").statusCode()).isEqualTo(404);
+            assertThat(console.get("/status").statusCode()).isEqualTo(404);
+            assertThat(console.context.getBeanNamesForType(IncidentRecorder.class))
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void readOnlyAccessShowsJobsWithoutPayloadsAndChangesNothing() {
+        try (ConsoleClient console = run(
+                UNRESTRICTED,
+                "management.endpoints.access.max-permitted=read-only",
+                "spring.jackson.property-naming-strategy=SNAKE_CASE",
+                "management.endpoints.jackson.isolated-json-mapper=false")) {
+            WorkQueue<String> queue = enqueue(console);
+            console.node
+                    .map("carts", Codecs.utf8())
+                    .put("private key", "private value")
+                    .block(Await.PATIENCE);
+
+            assertThat(console.json("/status").required("canAct").asBoolean()).isFalse();
+            assertThat(console.get("/status").body()).contains("carts").doesNotContain("private");
+            assertThat(console.get(JOBS).body()).contains("reminder").doesNotContain("private");
+            assertThat(console.post("cancel-job", JOB)).startsWith("405");
+            assertThat(queue.stats().delayed()).isOne();
+        }
+    }
+
+    @Test
+    void actionsPassCsrfProtectionOnAManagementPortWithAPrefix() {
+        try (ConsoleClient console = run(
+                UNRESTRICTED,
+                "secured=true",
+                "management.server.port=0",
+                "management.server.address=127.0.0.1",
+                "management.server.base-path=/ops",
+                "management.endpoints.web.path-mapping.grapevineconsole=admin/cluster",
+                PREFIX + "show-values=when-authorized",
+                PREFIX + "roles=ADMIN")) {
+            console.path = "/ops/actuator/admin/cluster";
+            WorkQueue<String> queue = enqueue(console);
+            String[] ann = {"Authorization", basic("ann")};
+
+            assertThat(console.get("/status").statusCode()).isEqualTo(401);
+            HttpResponse<String> page = console.get("", ann);
+            assertThat(page.body()).contains("src=\"./cluster/assets/console.js\"");
+            assertThat(page.headers().firstValue("Content-Security-Policy").orElseThrow())
+                    .startsWith("default-src 'none'; script-src 'self';");
+            assertThat(console.get("/assets/console.js", ann)
+                            .headers()
+                            .firstValue("Content-Type")
+                            .orElseThrow())
+                    .startsWith("text/javascript");
+            assertThat(console.get(JOBS, "Authorization", basic("bob")).body())
+                    .contains("reminder")
+                    .doesNotContain("private text");
+            assertThat(console.get(JOBS, ann).body()).contains("private text");
+            assertThat(console.post("cancel-job", JOB, ann)).matches("(?s)40[13].*");
+            assertThat(queue.stats().delayed()).isOne();
+
+            String[] token = console.get("?csrf", ann)
+                    .headers()
+                    .firstValue("Grapevine-Csrf")
+                    .orElseThrow()
+                    .split(" ", -1);
+            List<String> log = LogLines.withInfo(ConsoleEndpoint.class.getName(), () -> assertThat(
+                            console.post("cancel-job", JOB, ann[0], ann[1], token[0], token[1]))
+                    .isEqualTo("200 {\"changed\":1}"));
+
+            assertThat(log)
+                    .singleElement()
+                    .asString()
+                    .contains("User 'ann' requested cancel-job on 'mails', job reminder");
+            assertThat(queue.stats().delayed()).isZero();
+        }
+    }
+
+    @Test
+    void anotherSiteCannotActEvenIfTheApplicationGrantsCors() {
+        try (ConsoleClient console = run(UNRESTRICTED, "cors=true")) {
+            WorkQueue<String> queue = enqueue(console);
+            String withQuery = "cancel-job?name=mails&id=reminder";
+
+            assertThat(console.post(withQuery, "")).startsWith("415");
+            assertThat(console.post(withQuery, JOB, "Content-Type", "text/plain"))
+                    .startsWith("415");
+            assertThat(console.post(withQuery, "a=b", "Content-Type", "application/x-www-form-urlencoded"))
+                    .startsWith("415");
+            assertThat(console.get("/" + withQuery).statusCode()).isEqualTo(400);
+            assertThat(console.post("cancel-job", JOB, "Origin", "http://other.example"))
+                    .startsWith("403");
+            assertThat(console.post("cancel-job", JOB, "Sec-Fetch-Site", "same-site"))
+                    .startsWith("403");
+            assertThat(queue.stats().delayed()).isOne();
+
+            assertThat(console.post("cancel-job", JOB, "Origin", console.origin()))
+                    .isEqualTo("200 {\"changed\":1}");
+        }
+    }
+
+    @Test
+    void badRequestsAreRefusedWithTheirCause() {
+        try (ConsoleClient console = run(UNRESTRICTED)) {
+            String[] proxied = {"Origin", "http://proxy.example"}; // a proxy has rewritten the host
+
+            assertThat(console.post("cancel-job", JOB, proxied)).isEqualTo("200 {\"changed\":0}");
+            assertThat(console.post("drop-job", "{\"name\":\"mails\"}"))
+                    .startsWith("400")
+                    .contains("'id' is missing");
+            assertThat(console.post("run-task", "{\"name\":\"other\"}"))
+                    .startsWith("400")
+                    .contains("'other' is unknown");
+            assertThat(console.post("explode", "{}")).startsWith("400");
+            assertThat(console.get("/jobs?name=mails&state=lost").body()).contains("state must be");
+            assertThat(console.get(JOBS + "&limit=501").body()).contains("limit must be 1 to 500");
+            assertThat(console.json(JOBS + "&offset=2147483647").required("items"))
+                    .isEmpty();
+            assertThat(console.get("/assets/missing.js").statusCode()).isEqualTo(404);
+            assertThat(console.get("/assets/..%2Fclient.js").statusCode()).isIn(400, 404);
+        }
+    }
+
+    @Test
+    void anInstanceShowsTheLocksAndTheTaskErrorOfAPeerWithoutAWebServer() {
+        try (ConsoleClient console =
+                        run(READ_ONLY, "grapevine.name=web", "management.endpoint.health.show-details=always");
+                ConsoleClient worker = new ConsoleClient(
+                        WebApplicationType.NONE,
+                        READ_ONLY,
+                        "grapevine.name=worker",
+                        "spring.application.version=2.0",
+                        "grapevine.seeds=" + console.node.self().address())) {
+            Leases leases = worker.context.getBean(Leases.class);
+            Disposable term = leases.lead("importer", lease -> Mono.never()).subscribe();
+            leases.runNow("billing").blockLast(Await.PATIENCE);
+
+            Await.until("the lock", () -> console.json("/locks")
+                    .at("/items/0/holder")
+                    .asString("")
+                    .equals("worker"));
+            Await.until(
+                    "the report",
+                    () -> console.json("/status")
+                                    .at("/members/1/report/tasks/0/last/failures")
+                                    .asInt(0)
+                            == 1);
+            JsonNode report = console.json("/status").at("/members/1/report");
+            assertThat(report.required("version").asString()).isEqualTo("2.0");
+            assertThat(report.at("/tasks/0/failure/error").asString()).contains("no such table");
+            console.path = "/actuator/health";
+            assertThat(console.json("").at("/components/grapevine").toString())
+                    .contains("\"failingTasks\":[\"billing\"]", "\"UP\"");
+            assertThat(console.context
+                            .getBean(MeterRegistry.class)
+                            .get("grapevine.schedule.failures")
+                            .gauge()
+                            .value())
+                    .isOne();
+            term.dispose();
+        }
+    }
+}
