@@ -38,6 +38,11 @@ public interface ScheduledRun {
         return status() == Status.FAILED ? 1 : 0;
     }
 
+    /** {@return the shortened error of the latest of the {@link #failures()}; empty if there is none, or it is unknown} */
+    default String lastError() {
+        return "";
+    }
+
     /** {@return the name of the member that made the run} */
     String member();
 

@@ -33,6 +33,11 @@ public interface QueueStats {
     /** {@return the number of jobs that are in the backoff after a failed attempt} */
     long retrying();
 
+    /** {@return how many of the waiting and retrying jobs have failed three times or more} */
+    default long failing() {
+        return 0;
+    }
+
     /** {@return the number of stored dead letters} */
     long dead();
 

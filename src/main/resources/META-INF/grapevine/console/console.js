@@ -6,17 +6,17 @@ import * as sections from './sections.js';
 import {act, read} from './server.js';
 
 const INTERVAL = 2000;
-const STALE_AFTER = 12000;
 
 /** For each action: the question to ask first, and the message for the number of changes. */
 const ACTIONS = {
   'retry-job': () => [null, n => n ? 'The job is enqueued again.' : 'The job is no longer dead.'],
   'drop-job': ({id}) => [`Delete the dead job “${id}”? This cannot be undone.`, n => n ? 'The job is deleted.' : 'The job is no longer dead.'],
-  'cancel-job': ({id}) => [`Cancel the job “${id}”? It is deleted, but an attempt that has started finishes.`, n => n ? 'The job is cancelled.' : 'The job has already ended.'],
+  'cancel-job': ({id}) => [`Delete the job “${id}”? This cannot be undone. An attempt that has started finishes.`, n => n ? 'The job is deleted.' : 'The job has already ended.'],
   'retry-dead-jobs': ({name}) => [`Run all dead jobs of “${name}” again?`, n => `Enqueued ${count(n, 'job')} again.`],
   'drop-dead-jobs': ({name}) => [`Delete all dead jobs of “${name}”? This cannot be undone.`, n => `Deleted ${count(n, 'job')}.`],
   'run-task': ({name}) => [`Run the task “${name}” now?`, () => 'The task has started.'],
-  'drop-store': ({name}) => [`Delete all entries of “${name}” on all instances? This cannot be undone.`, n => n ? 'The store is dropped.' : 'The store was empty.'],
+  'drop-store': ({name}) => [`Delete all entries of “${name}” on all instances? ${name === 'spring.sessions' ? 'This logs out every user.' : 'This cannot be undone.'}`,
+    n => n ? 'The store is dropped.' : 'The store was empty.'],
   'retire-members': () => ['Stop counting the absent members toward a majority? First make sure that they have stopped. If they are only cut off, both sides could hold the same lock. Writes that only they hold will be missing.',
     n => `Retired ${count(n, 'member')}.`]
 };
@@ -24,7 +24,7 @@ const ACTIONS = {
 /** The reader's place, which the URL's fragment keeps across a reload. */
 const view = {filter: '', limit: 20, queue: '', state: 'dead', offset: 0, ...Object.fromEntries(new URLSearchParams(location.hash.slice(1)))};
 const outsiders = new Map();
-let shown, jobs, timer, failure, resultTimer;
+let shown, latest, jobs, timer, failure, resultTimer;
 let failures = 0;
 let round = 0;
 
@@ -34,6 +34,7 @@ const sees = (one, other) => one.members.some(member => member.id === other.self
 /** Behind a balancer, stays with one instance while its answers are recent, and prefers the larger side of a partition. */
 function accept(answer, isUrgent) {
   answer.receivedAt = performance.now();
+  latest = answer;
   const isPeer = !shown || sees(shown, answer) || sees(answer, shown);
   if (!shown || answer.self === shown.self || answer.memberCount > shown.memberCount || millisSince(shown) > (isPeer ? 5000 : 10000) || (isPeer && isUrgent)) shown = answer;
   outsiders.delete(answer.self);
@@ -59,7 +60,7 @@ async function refresh(isUrgent) {
 }
 
 function draw() {
-  const isStale = failures >= (shown ? 3 : 1) || (shown && millisSince(shown) > STALE_AFTER);
+  const isStale = failures >= (shown ? 3 : 1) || (shown && (millisSince(latest) > 8000 || millisSince(shown) > 15000));
   const reason = !failure ? 'Waiting for an answer' : failure.name === 'Error' ? failure.message : 'The instance does not answer';
   document.body.dataset.state = isStale ? 'stale' : shown ? 'live' : 'connecting';
   byId('stale').hidden = !isStale;
@@ -114,9 +115,10 @@ async function perform(request, label) {
   if (document.activeElement === document.body && request.id) byId('jobs').focus({preventScroll: true}); // its row is gone
 }
 
-document.addEventListener('click', ({target}) => {
+document.addEventListener('click', ({target, detail}) => {
   const button = target.closest('button:not([aria-disabled])');
-  if (button?.dataset.action) perform(JSON.parse(button.dataset.action), button.textContent);
+  // The second click of a double click could hit the next row.
+  if (button?.dataset.action && detail < 2) perform(JSON.parse(button.dataset.action), button.textContent);
   if (!button?.dataset.view) return;
   const change = JSON.parse(button.dataset.view);
   navigate(change);

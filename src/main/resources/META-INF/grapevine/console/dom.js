@@ -50,8 +50,10 @@ export function size(bytes) {
 }
 
 export function duration(seconds) {
-  const [unit, length] = [['d', 86400], ['h', 3600], ['min', 60]].find(([, each]) => seconds >= 2 * each) ?? ['s', 1];
-  return `${Math.max(0, Math.floor(seconds / length))} ${unit}`;
+  const [minutes, hours] = [Math.floor(seconds / 60), Math.floor(seconds / 3600)];
+  if (hours >= 48) return `${Math.floor(hours / 24)} d ${hours % 24} h`;
+  if (hours >= 1) return `${hours} h ${minutes % 60} min`;
+  return minutes >= 2 ? `${minutes} min` : `${Math.max(0, Math.floor(seconds))} s`;
 }
 
 /** Uses the server's clock, since the browser's may differ. */

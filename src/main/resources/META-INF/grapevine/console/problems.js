@@ -12,15 +12,15 @@ const SESSIONS = {
   unavailable: ['they could not be read or saved within the last minute', 'The log names the cause, such as a paused instance or a slow link.']
 };
 
-/** For each check of a member's health details: the level, a sentence with "@" for the members, and the remedy. */
+/** For each check of a member's health details and seconds since its join: the level, a sentence with "@" for the members, and the remedy. */
 const HEALTH = {
   superseded: health => health.joinState === 'SUPERSEDED' && [critical, 'A later process has taken the id or address of @.',
     'Stop one of the two processes, and give each its own id and advertised address.'],
   isolated: health => health.isolated && [critical, 'No other member is visible from @.',
     'If the others are running, check the network and the seeds. It serves stale state meanwhile, and rejoins by itself.'],
-  sync: ({filling, silentSeeds, seeds}) => filling && [warning,
+  sync: ({filling, silentSeeds, seeds}, seconds) => filling && (seconds > 30 || seeds === 'refused') && [warning,
     `The initial sync ${filling.stage === 'TIMED_OUT' ? 'has timed out' : 'is incomplete'} on @${silentSeeds ? `. No answer from ${list(silentSeeds)}` : filling.missing.length ? `. Missing: ${list(filling.missing)}` : ''}.`,
-    seeds === 'refused' ? 'The cluster refuses it. Correct its certificate, version or seeds.' : 'If this lasts, check DNS, the firewall and the seeds.'],
+    seeds === 'refused' ? 'The cluster refuses it. Correct its certificate, version or seeds.' : 'Check DNS, the firewall and the seeds.'],
   sessions: ({sessions}) => SESSIONS[sessions] && [critical, `Requests with a session get 503 on @, because ${SESSIONS[sessions][0]}.`, SESSIONS[sessions][1]],
   storage: ({storage}) => storage?.failure && [critical, `The storage cannot be written on @: ${storage.failure}`,
     'Free or repair the disk. Do not restart the instance, which runs from memory and retries.'],
@@ -49,15 +49,12 @@ export function linkBetween(one, other) {
   return states.find(state => state && state !== 'HEALTHY') ?? states.find(Boolean);
 }
 
-/** Returns the tasks of all instances, each with its latest error and whether the answering instance can run it. */
+/** Returns the tasks of all instances, and whether the answering instance can run each. */
 export function tasksOf(status) {
   const tasks = new Map();
   for (const member of status.members) {
     for (const task of member.report?.tasks ?? []) {
-      const known = tasks.get(task.name);
-      const failure = [known?.failure, task.failure].filter(Boolean).sort((a, b) => Date.parse(b.at) - Date.parse(a.at))[0];
-      const isLocal = member.id === status.self;
-      tasks.set(task.name, {...(isLocal ? {...task, isLocal} : known ?? task), failure});
+      if (member.id === status.self || !tasks.has(task.name)) tasks.set(task.name, {...task, isLocal: member.id === status.self});
     }
   }
   return [...tasks.values()].sort((a, b) => a.name.localeCompare(b.name));
@@ -70,7 +67,7 @@ export function problemsOf(status, outsiders) {
   const all = [
     outside.length > 0 && critical('split', `The instances at this address do not form one cluster. Running, but cut off: ${list(outside.map(member => member.name))}.`,
       'Check that all have the same cluster name and seeds, and can reach each other’s Grapevine port.'),
-    ...membership(status, outside), ...health(reporting), ...links(status), ...state(status, reporting), ...queues(status), ...tasks(status),
+    ...membership(status, outside), ...health(status, reporting), ...links(status), ...state(status, reporting), ...queues(status), ...tasks(status),
     ...reporting.flatMap(member => member.report.incidents.filter(each => INCIDENTS[each.kind]).map(each => {
       const [text, remedy] = INCIDENTS[each.kind](each.count, each.subject);
       return warning(`${member.id} ${each.kind} ${each.subject}`, `${member.name} ${text}, last ${age(status, each.last)} ago.`, remedy);
@@ -86,7 +83,7 @@ function* membership(status, outside) {
       isOutvoted ? 'Absent members still count. If they have stopped for good, retire them.' : 'Start the missing instances, or restore the network.',
       isOutvoted && actionButton(status, 'Retire absent members', 'retire-members'));
   } else if (quorum && memberCount < quorum.expected) {
-    yield warning('majority', `Only ${memberCount} of the ${quorum.expected} expected instances are present.`, 'They are a majority. Start the missing ones, or correct grapevine.expected-members.');
+    yield warning('majority', `Only ${memberCount} of the ${quorum.expected} expected instances are present.`, 'They are still a majority. Unless a deploy is replacing one, start the missing instances or correct grapevine.expected-members.');
   }
   for (const member of members.filter(each => !outside.some(other => other.id === each.id))) {
     if (member.status === 'DEAD') {
@@ -99,11 +96,11 @@ function* membership(status, outside) {
 }
 
 /** Members with the same problem share a sentence. */
-function* health(members) {
+function* health(status, members) {
   for (const [key, check] of Object.entries(HEALTH)) {
     const found = new Map();
     for (const member of members) {
-      const problem = check(member.report.health);
+      const problem = check(member.report.health, secondsSince(status, member.report.joined));
       if (problem) found.set(problem[1], [problem, [...found.get(problem[1])?.[1] ?? [], member.name]]);
     }
     for (const [[level, text, remedy], names] of found.values()) yield level(key, text.replace(/ @/, () => ` ${list(names)}`), remedy);
@@ -136,38 +133,38 @@ function* state(status, members) {
   if (first) {
     const peer = status.members.find(member => member.id === first.peer)?.name ?? 'a peer';
     yield warning('lagging', `Store “${first.store}” has differed from the replica of ${peer} for ${age(status, first.since)}${total > 1 ? `, and ${count(total - 1, 'other replica')} also lag` : ''}.`,
-      'Look for a bad link, rejected input or an overloaded member.', viewButton('Show store', {filter: first.store}));
+      'Look for a bad link, rejected input or an overloaded member.', !first.store.startsWith('grapevine.') && viewButton('Show store', {filter: first.store}));
   }
 }
 
 function* queues(status) {
   const {total, items} = status.troubled;
-  for (const {name, jobs, workers, waitingSince} of items) {
+  for (const {name, jobs, bytes, waitingSince, problems} of items) {
     const show = state => viewButton('Show jobs', {queue: name, state, offset: 0}, {'aria-label': `Show jobs: ${state} in ${name}`});
-    if (jobs.dead > 0) {
-      yield warning(`dead ${name}`, `Queue “${name}” holds ${count(jobs.dead, 'dead job')}.`, 'Read their errors and fix the cause. Then retry or drop them before they expire.',
-        show('dead'), actionButton(status, 'Retry all', 'retry-dead-jobs', name));
-    }
-    if (jobs.retrying > 0) {
-      yield warning(`retrying ${name}`, `Queue “${name}” has ${count(jobs.retrying, 'failed job')} awaiting a retry.`, 'Read their errors, and fix the cause before the attempts are used up.', show('retrying'));
-    }
-    if (waitingSince && workers === 0) {
-      yield warning(`due ${name}`, `Queue “${name}” has ${count(jobs.waiting, 'waiting job')} and no worker.`, 'Start a worker, or check the name of the queue. The jobs are stored meanwhile.', show('waiting'));
-    } else if (waitingSince && secondsSince(status, waitingSince) > 300) {
-      yield warning(`due ${name}`, `A job of queue “${name}” has been due for ${age(status, waitingSince)}.`, 'Look for a job that hangs, add workers, or raise their concurrency.', show(jobs.running ? 'running' : 'waiting'));
+    const describe = {
+      dead: () => [`holds ${count(jobs.dead, 'dead job')}`, 'Read the errors and fix the cause. Then retry or drop the jobs before they expire.',
+        show('dead'), actionButton(status, 'Retry all', 'retry-dead-jobs', name)],
+      failing: () => [`has ${count(Math.max(jobs.failing, jobs.retrying), 'failing job')}`, 'Read the errors, and fix the cause before the attempts are used up.', show('retrying')],
+      unserved: () => [`has ${count(jobs.waiting, 'waiting job')} and no worker`, 'Start a worker, or check the name of the queue. The jobs are stored meanwhile.', show('waiting')],
+      overdue: () => [`has a job that became due ${age(status, waitingSince)} ago`, 'Look for a job that hangs, add workers, or raise their concurrency.', show(jobs.running ? 'running' : 'waiting')],
+      large: () => [`takes ${size(bytes)}, which is at or near the default limit`, 'At its limit, enqueue fails. Add workers, drop dead jobs, or raise the heap and the capacity.']
+    };
+    for (const problem of problems.filter(each => describe[each])) {
+      const [text, ...rest] = describe[problem]();
+      yield warning(`${problem} ${name}`, `Queue “${name}” ${text}.`, ...rest);
     }
   }
-  if (total > items.length) yield warning('queues', `${number(total - items.length)} more queues have failed or waiting jobs.`, 'See the queues below.');
+  if (total > items.length) yield warning('queues', `${count(total - items.length, 'other queue')} also need attention.`, 'See the queues below.');
 }
 
 function* tasks(status) {
-  for (const {name, last, next, failure, isLocal} of tasksOf(status)) {
+  for (const {name, last, next, isLocal} of tasksOf(status)) {
     const run = isLocal && actionButton(status, 'Run now', 'run-task', name);
     if (last?.status === 'INTERRUPTED') {
       yield warning(`task ${name}`, `The last run of task “${name}” was interrupted on ${last.member}.`, 'Check what it left undone, then run it again.', run);
     } else if (last?.failures > 0) {
       yield warning(`task ${name}`, `Task “${name}” has failed ${last.failures > 1 ? `${number(last.failures)} times in a row` : 'in its last run'}.`,
-        [failure && html('code', {}, failure.error), `Fix the cause, then run it again. The log of ${last.member} has the details.`], run);
+        [last.error && html('code', {}, last.error), 'Fix the cause, then run it again.'], run);
     }
     if (next && secondsSince(status, next) > 60) {
       yield last?.status === 'RUNNING'

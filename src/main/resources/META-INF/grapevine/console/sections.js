@@ -64,7 +64,7 @@ export function members(status) {
   const isCut = memberCount > status.members.length;
   return [
     html('p', {class: 'summary'}, quorum && badge(quorum.isMajority ? 'good' : 'critical', quorum.isMajority ? 'Majority' : 'No majority'),
-      quorum ? `${quorum.present} answering, ${quorum.expected} expected` : `${count(memberCount, 'member')}. No majority is defined, because grapevine.expected-members is not set.`,
+      quorum ? `${quorum.present} answering, ${quorum.expected} expected${!quorum.isMajority && quorum.present > quorum.expected / 2 ? '. Absent members also count.' : ''}` : `${count(memberCount, 'member')}. No majority is defined, because grapevine.expected-members is not set.`,
       isCut && ` (${status.members.length} of ${memberCount} listed)`),
     table(['Member', 'State', 'Version', 'Link', '#Round trip'], status.members, member => {
       const {report, link} = member;
@@ -84,7 +84,7 @@ function agreement(status, store) {
     .map(member => ({name: member.name, ...store.peers.find(each => each.peer === member.id)}));
   const names = some => list(some.map(peer => peer.name));
   const times = some => some.map(peer => peer.since).sort((a, b) => Date.parse(a) - Date.parse(b));
-  const behind = peers.filter(peer => peer.missing > 0 && secondsSince(status, peer.since) > 10);
+  const behind = peers.filter(peer => peer.missing > 0 && Date.parse(peer.at) - Date.parse(peer.since) > 5000);
   const busy = peers.filter(peer => peer.missing > 0 && !behind.includes(peer));
   const equal = peers.filter(peer => peer.missing === 0);
   const unchecked = Math.max(...equal.map(peer => secondsSince(status, peer.at)));
@@ -103,7 +103,8 @@ export function stores(status, view) {
     budget && html('label', {class: 'summary'}, 'State budget',
       html('meter', {value: budget.bytes, max: budget.limit, low: budget.limit * 0.8, high: budget.limit * 0.97, optimum: 0}), `${size(budget.bytes)} of ${size(budget.limit)}`),
     table(['Store', '#Entries', '#Size', 'Replicas', ''], status.stores.items,
-      store => [[name(store.name), note(store.type)], number(store.entries), size(store.bytes), agreement(status, store), buttons(actionButton(status, 'Drop', 'drop-store', store.name))],
+      store => [[name(store.name), note(store.type)], number(store.entries), size(store.bytes), agreement(status, store),
+        !store.name.startsWith('grapevine.') && buttons(actionButton(status, 'Drop', 'drop-store', store.name))],
       view.filter ? 'No store matches.' : 'No store has entries.'),
     more(status.stores, view, 'The largest')];
 }
@@ -112,7 +113,7 @@ export function queues(status, view) {
   const jobs = (queue, state) => queue.jobs[state] === 0 ? '0' : viewButton(number(queue.jobs[state]), {queue: queue.name, state, offset: 0},
     {class: `count ${state}`, 'aria-label': `Show ${queue.jobs[state]} ${state} jobs of ${queue.name}`});
   return [
-    table(['Queue', ...STATES.map(state => `#${capitalize(state)}`), '#Workers', '#Oldest due', '#Size'], status.queues.items,
+    table(['Queue', ...STATES.map(state => `#${capitalize(state)}`), '#Workers', '#Oldest', '#Size'], status.queues.items,
       queue => [name(queue.name), ...STATES.map(state => jobs(queue, state)), queue.workers, queue.waitingSince ? age(status, queue.waitingSince) : '–', size(queue.bytes)],
       view.filter ? 'No queue matches.' : 'No queue holds jobs.'),
     more(status.queues, view, 'The first')];
@@ -129,7 +130,7 @@ export function jobs(status, {queue, state}, page) {
     table(['Job', '#Attempts', {dead: 'Failed', running: 'Started'}[state] ?? 'Due', 'Last error', ''], items, job => [
       [name(job.id), job.payload == null ? note(size(job.bytes)) : html('pre', {}, job.payload, job.bytes > 2048 && '…')],
       job.attempts, [when(status, job.time), job.worker && note(`on ${job.worker}`)], html('span', {class: 'error'}, job.error || '–'),
-      buttons(state === 'dead' ? [act('Retry', 'retry-job', job.id), act('Drop', 'drop-job', job.id)] : act('Cancel', 'cancel-job', job.id))],
+      buttons(state === 'dead' ? [act('Retry', 'retry-job', job.id), act('Drop', 'drop-job', job.id)] : act('Delete', 'cancel-job', job.id))],
       error ?? (!page ? 'Loading' : `No ${state} jobs.${state === 'running' ? ' For its first second or two, a job is listed as waiting.' : ''}`)),
     total > JOBS_PER_PAGE && html('p', {class: 'summary'}, `${number(offset + 1)} to ${number(offset + items.length)} of ${number(total)}`,
       buttons(turn('Previous', offset - JOBS_PER_PAGE), turn('Next', offset + JOBS_PER_PAGE), turn('Last', Math.floor((total - 1) / JOBS_PER_PAGE) * JOBS_PER_PAGE)))];
@@ -140,7 +141,7 @@ export function tasks(status, view) {
   return table(['Task', 'Last run', 'Next run', ''], tasksOf(status).filter(task => task.name.toLowerCase().includes(view.filter.trim().toLowerCase())),
     task => [name(task.name),
       task.last ? [badge(level[task.last.status] ?? 'warning', capitalize(task.last.status)), ' ', when(status, task.last.started), ` on ${task.last.member}`] : 'Never',
-      task.next ? when(status, task.next) : '–', task.isLocal ? buttons(actionButton(status, 'Run now', 'run-task', task.name)) : note('on other instances')],
+      !task.next ? '–' : Math.abs(secondsSince(status, task.next)) < 2 ? 'now' : when(status, task.next), task.isLocal ? buttons(actionButton(status, 'Run now', 'run-task', task.name)) : note('on other instances')],
     view.filter ? 'No task matches.' : 'No task is scheduled.');
 }
 

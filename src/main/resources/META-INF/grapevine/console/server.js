@@ -19,11 +19,16 @@ export async function read(view, parameters) {
 export async function act({action, name, id}) {
   const page = await send(`${location.pathname}?csrf`, {headers: {Accept: 'text/html'}});
   const [header, token] = page.headers.get('Grapevine-Csrf')?.split(' ') ?? [];
+  document.cookie = `grapevine-origin=${location.origin}; path=/; max-age=10; samesite=strict`; // see ConsoleGuard
   const post = value => send(`${ENDPOINT}${action}`, {
     method: 'POST', body: JSON.stringify({name, id}), headers: {'Content-Type': 'application/json', ...header && {[header]: value}}
   });
-  const response = await post(token);
+  let response = await post(token);
   // Spring Security's configuration for single-page applications accepts only the value of its cookie.
   const cookie = document.cookie.match(/(?:^|; )XSRF-TOKEN=([^;]+)/)?.[1];
-  return bodyOf(response.status === 403 && header && cookie ? await post(cookie) : response);
+  if (response.status === 403 && header && cookie) response = await post(cookie);
+  if (header && [401, 403].includes(response.status)) {
+    throw new Error('You lack the permission, or the CSRF token was refused. Behind a balancer, it needs shared sessions or sticky routing');
+  }
+  return bodyOf(response);
 }

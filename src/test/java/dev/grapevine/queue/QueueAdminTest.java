@@ -93,6 +93,18 @@ class QueueAdminTest {
     }
 
     @Test
+    void aJobCountsAsFailingFromItsThirdFailureUntilItIsDead() {
+        jobs.work(job -> Mono.error(new IllegalStateException("down")), 1);
+        enqueue("mail", ONCE.withMaxAttempts(4).withBackoff(ofSeconds(10), ofSeconds(10)), JobOptions.defaults());
+
+        for (int attempts : new int[] {1, 2, 3, 4}) {
+            jobs.until(() -> jobs.runs.size() == attempts);
+            jobs.cluster.advance(ofSeconds(1));
+            assertThat(jobs.cluster.node(2).queueStats().get(0).failing()).isEqualTo(attempts == 3 ? 1 : 0);
+        }
+    }
+
+    @Test
     void aLongErrorIsShortenedUntilTheJobIsDead() {
         jobs.work(job -> Mono.error(new IllegalStateException("x".repeat(300))), 1);
         enqueue("mail", ONCE.withMaxAttempts(2).withBackoff(ofSeconds(10), ofSeconds(10)), JobOptions.defaults());

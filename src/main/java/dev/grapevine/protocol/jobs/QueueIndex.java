@@ -28,6 +28,7 @@ final class QueueIndex {
     private long waiting;
     private long delayed;
     private long retrying;
+    private long failing;
     private long bytes;
 
     QueueIndex(String name) {
@@ -40,6 +41,7 @@ final class QueueIndex {
             return;
         }
         bytes += sign * entry.size();
+        failing += !entry.state.isDead() && entry.state.failures() >= 3 ? sign : 0;
         if (entry.state.isDead() && sign > 0) {
             dead.add(entry);
         } else if (entry.state.isDead()) {
@@ -117,6 +119,6 @@ final class QueueIndex {
             }
             since = oldest == null ? since : Math.min(since, oldest.time);
         }
-        return new JobCounts(name.name(), waiting, delayed, retrying, dead.size(), bytes, since);
+        return new JobCounts(name.name(), waiting, delayed, retrying, failing, dead.size(), bytes, since);
     }
 }

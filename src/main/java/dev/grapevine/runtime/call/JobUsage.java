@@ -26,6 +26,7 @@ final class JobUsage {
             long running,
             long delayed,
             long retrying,
+            long failing,
             long dead,
             long bytes,
             Optional<Instant> waitingSince)
@@ -117,6 +118,7 @@ final class JobUsage {
                 running(counts.queue(), counts.waiting()),
                 counts.delayed(),
                 counts.retrying(),
+                counts.failing(),
                 counts.dead(),
                 counts.bytes(),
                 since);
@@ -136,6 +138,7 @@ final class JobUsage {
                         stats.waiting(),
                         stats.delayed(),
                         stats.retrying(),
+                        stats.failing(),
                         stats.dead(),
                         stats.bytes(),
                         since));
@@ -157,7 +160,7 @@ final class JobUsage {
     }
 
     private static QueueStats empty(String queue) {
-        return new Stats(queue, 0, 0, 0, 0, 0, 0, Optional.empty());
+        return new Stats(queue, 0, 0, 0, 0, 0, 0, 0, Optional.empty());
     }
 
     /** Notifies the observer of changes, and returns the nanoseconds until it is to be called again. */

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.lease;
 
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.replicated.Replicas;
 import java.util.concurrent.TimeoutException;
@@ -39,5 +40,19 @@ final class Failures {
             cause = cause.getCause();
         }
         return cause instanceof TimeoutException;
+    }
+
+    /** Describes a task's error and its root cause in at most 500 characters. */
+    static String summarize(Throwable error) {
+        Throwable root = error;
+        for (int depth = 0; depth < 16 && root.getCause() != null; depth++) {
+            root = root.getCause();
+        }
+        return brief(error) + (root.equals(error) ? "" : "; caused by " + brief(root));
+    }
+
+    private static String brief(Throwable error) {
+        String text = error.getClass().getSimpleName() + (error.getMessage() == null ? "" : ": " + error.getMessage());
+        return LogSanitizer.sanitize(text.substring(0, Math.min(text.length(), 240)));
     }
 }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param member empty if the task has never run; {@code planned} is then the time at which it was first scheduled
  * @param token the token of the lease under which the record was written
  * @param repeatsLeft how often a running task may still be started again. Omitted if zero and last; 0.4.0 ignores it
- * @param failures omitted if the status implies it, and dropped by 0.6.0 like the end
+ * @param failures omitted with the error if the status implies it and there is no error. 0.6.0 drops both
  * @param end omitted if null and last. 0.6.0 ignores it, and drops it when it rewrites the record
  */
 record TaskRecord(
@@ -29,7 +29,8 @@ record TaskRecord(
         long token,
         int repeatsLeft,
         @Nullable Instant end,
-        int failures)
+        int failures,
+        String lastError)
         implements ScheduledRun {
 
     @SuppressWarnings("EnumOrdinal") // the order is part of the format
@@ -42,9 +43,9 @@ record TaskRecord(
         @Override
         public Bytes encode(TaskRecord run) {
             byte[] member = run.member.getBytes(StandardCharsets.UTF_8);
-            int optional = run.failures > impliedFailures(run.status)
-                    ? 16
-                    : run.end != null ? 12 : run.repeatsLeft > 0 ? 4 : 0;
+            byte[] error = run.lastError.getBytes(StandardCharsets.UTF_8);
+            boolean hasFailures = run.failures > impliedFailures(run.status) || error.length > 0;
+            int optional = hasFailures ? 18 + error.length : run.end != null ? 12 : run.repeatsLeft > 0 ? 4 : 0;
             ByteBuffer out = ByteBuffer.allocate(5 * Long.BYTES + 1 + Short.BYTES + member.length + optional)
                     .putLong(run.planned.toEpochMilli())
                     .putLong(run.next.toEpochMilli())
@@ -60,7 +61,10 @@ record TaskRecord(
             if (out.hasRemaining()) {
                 out.putLong(run.end == null ? 0 : run.end.toEpochMilli());
             }
-            return Bytes.wrap((out.hasRemaining() ? out.putInt(run.failures) : out).array());
+            if (hasFailures) {
+                out.putInt(run.failures).putShort((short) error.length).put(error);
+            }
+            return Bytes.wrap(out.array());
         }
 
         @Override
@@ -69,20 +73,24 @@ record TaskRecord(
             Instant planned = Instant.ofEpochMilli(in.getLong());
             Instant next = Instant.ofEpochMilli(in.getLong());
             Instant started = Instant.ofEpochMilli(in.getLong());
-            byte[] member = new byte[in.getShort()];
-            in.get(member);
-            String name = new String(member, StandardCharsets.UTF_8);
             return new TaskRecord(
                     planned,
                     next,
                     started,
-                    name,
+                    text(in),
                     Status.values()[in.get()],
                     in.getLong(),
                     in.getLong(),
                     in.remaining() < Integer.BYTES ? 0 : in.getInt(),
                     in.remaining() < Long.BYTES ? null : timeOrNull(in.getLong()),
-                    in.remaining() < Integer.BYTES ? 0 : in.getInt());
+                    in.remaining() < Integer.BYTES ? 0 : in.getInt(),
+                    in.remaining() < Short.BYTES ? "" : text(in));
+        }
+
+        private String text(ByteBuffer in) {
+            byte[] text = new byte[in.getShort()];
+            in.get(text);
+            return new String(text, StandardCharsets.UTF_8);
         }
 
         private @Nullable Instant timeOrNull(long millis) {
@@ -104,14 +112,16 @@ record TaskRecord(
     }
 
     TaskRecord replanned(Instant newNext, long writerToken) {
-        return new TaskRecord(planned, newNext, started, member, status, skipped, writerToken, 0, end, failures);
+        return new TaskRecord(
+                planned, newNext, started, member, status, skipped, writerToken, 0, end, failures, lastError);
     }
 
     /** Rounds the end up, so that a delay does not fall short, and the next run sorts later on a clock that is behind. */
-    TaskRecord ended(Status outcome, long writerToken, Instant now) {
+    TaskRecord ended(Status outcome, String error, long writerToken, Instant now) {
         Instant time = (now.isAfter(planned) ? now : planned).plusMillis(1);
         boolean isNewFailure = outcome == Status.FAILED && status == Status.RUNNING;
         int failed = outcome == Status.SUCCEEDED ? 0 : isNewFailure ? failures + 1 : failures;
-        return new TaskRecord(planned, next, started, member, outcome, skipped, writerToken, 0, time, failed);
+        String latest = failed == 0 || isNewFailure ? error : lastError;
+        return new TaskRecord(planned, next, started, member, outcome, skipped, writerToken, 0, time, failed, latest);
     }
 }

@@ -262,7 +262,7 @@ final class TaskRunner {
         }
         if (plan.schedule().countsFromEnd() && mustReplan(last)) {
             // Keeps the recorded next time, or a member with another schedule would rewrite the record in turn.
-            return finish(last.ended(last.status(), lease.token(), now())).then(Mono.empty());
+            return finish(last.ended(last.status(), "", lease.token(), now())).then(Mono.empty());
         }
         Instant next = plan.next(last);
         if (next == null || !mustReplan(last)) {
@@ -284,7 +284,8 @@ final class TaskRunner {
         if (repeat != null) {
             return start(repeat, leased, run -> {});
         }
-        TaskRecord interrupted = last.ended(Status.INTERRUPTED, leased.lease().token(), now());
+        TaskRecord interrupted =
+                last.ended(Status.INTERRUPTED, "", leased.lease().token(), now());
         return Flux.<ScheduledRun>just(interrupted)
                 .concatWith(finish(interrupted).then(Mono.empty()));
     }
@@ -298,18 +299,17 @@ final class TaskRunner {
                 history.withdraw(run).onErrorComplete().subscribe();
             }
         };
-        Mono<Status> outcome = leased.invoke(
+        Mono<TaskRecord> outcome = leased.invoke(
                         lease -> isDecided.compareAndSet(false, true) ? invoke(run, lease, onStart) : Mono.never())
-                .then(Mono.just(Status.SUCCEEDED))
+                .then(Mono.fromSupplier(() -> run.ended(Status.SUCCEEDED, "", run.token(), now())))
                 .onErrorResume(error -> {
                     log.error("{}: the {} failed in its run for {}", node.logName(), id, run.planned(), error);
-                    return Mono.just(Status.FAILED);
+                    return Mono.just(run.ended(Status.FAILED, Failures.summarize(error), run.token(), now()));
                 });
         return history.confirm(run, rule)
                 .publishOn(node.threads())
                 .then(outcome.takeUntilOther(warnWhileRunning(run)))
-                .doOnNext(status -> hasFailed = status == Status.FAILED)
-                .map(status -> run.ended(status, run.token(), now()))
+                .doOnNext(result -> hasFailed = result.status() == Status.FAILED)
                 .<ScheduledRun>flatMap(
                         result -> finish(result).onErrorComplete().thenReturn(result))
                 .doOnError(error -> withdraw.run())
@@ -366,7 +366,8 @@ final class TaskRunner {
                 lease.token(),
                 due.repeatsLeft(),
                 null,
-                last == null ? 0 : last.failures());
+                last == null ? 0 : last.failures(),
+                last == null ? "" : last.lastError());
     }
 
     private void warnIfMissed(@Nullable Instant planned) {

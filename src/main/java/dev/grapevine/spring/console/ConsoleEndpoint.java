@@ -36,14 +36,12 @@ import tools.jackson.databind.json.JsonMapper;
 /**
  * Serves the console's page, data and actions. The operations block, which keeps them off the server's event loop. They
  * write their own JSON, so that the application's Jackson settings cannot rename what the page reads.
- *
- * @param root the last segment of the endpoint's path. The page uses only relative URLs, so that any prefix works
  */
 @WebEndpoint(id = ConsoleEndpoint.ID, defaultAccess = Access.NONE)
 record ConsoleEndpoint(
         StatusReader reader,
         Supplier<Leases> leases,
-        String root,
+        String path,
         boolean canAct,
         Predicate<SecurityContext> showsValues) {
 
@@ -65,8 +63,14 @@ record ConsoleEndpoint(
             int bytes,
             @Nullable String payload) {}
 
+    String pattern() {
+        return path + (path.endsWith("/") ? "**" : "/**");
+    }
+
+    /** The page uses only relative URLs, so that it works behind any prefix. */
     @ReadOperation(produces = "text/html")
     public WebEndpointResponse<byte[]> page() throws IOException {
+        String root = path.endsWith("/") ? "." : path.substring(path.lastIndexOf('/') + 1);
         return respond(
                 200,
                 "text/html",

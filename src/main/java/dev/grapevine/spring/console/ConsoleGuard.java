@@ -35,22 +35,20 @@ final class ConsoleGuard {
 
     private ConsoleGuard() {}
 
-    /**
-     * Browsers omit {@code Sec-Fetch-Site} on plain HTTP, and a proxy may rewrite {@code Host}. So {@code Origin} decides
-     * only if CORS is granted, without which another site cannot send JSON.
-     */
+    /** CORS settings may let another site send JSON, so the content type alone is no protection. */
     private static boolean admit(
-            String method,
-            Function<String, @Nullable String> request,
-            boolean grantsCors,
-            BiConsumer<String, String> response) {
+            String method, Function<String, @Nullable String> request, BiConsumer<String, String> response) {
         HEADERS.forEach(response);
         String site = request.apply("Sec-Fetch-Site");
         String origin = request.apply(HttpHeaders.ORIGIN);
-        boolean isForeign = site != null
-                ? !site.equals("same-origin") && !site.equals("none")
-                : grantsCors && origin != null && !origin.endsWith("//" + request.apply(HttpHeaders.HOST));
-        return !isForeign || !method.equals("POST");
+        // Browsers omit that header on plain HTTP, and a proxy may rewrite Host. Only the page can put its origin in a
+        // cookie.
+        boolean isOwn = site != null
+                ? site.equals("same-origin") || site.equals("none")
+                : origin == null
+                        || (" " + request.apply(HttpHeaders.COOKIE) + ";")
+                                .contains(" grapevine-origin=" + origin + ";");
+        return isOwn || !method.equals("POST");
     }
 
     record ReactiveFilter(PathPattern path) implements WebFilter {
@@ -62,8 +60,7 @@ final class ConsoleGuard {
                 return chain.filter(exchange);
             }
             HttpHeaders headers = exchange.getResponse().getHeaders();
-            boolean grantsCors = headers.getAccessControlAllowOrigin() != null;
-            if (!admit(request.getMethod().name(), request.getHeaders()::getFirst, grantsCors, headers::set)) {
+            if (!admit(request.getMethod().name(), request.getHeaders()::getFirst, headers::set)) {
                 exchange.getResponse().setStatusCode(HttpStatus.FORBIDDEN);
                 return Mono.empty();
             }
@@ -76,13 +73,11 @@ final class ConsoleGuard {
         }
     }
 
-    /** Unlike a servlet filter, an interceptor also applies on a separate management port. */
     static final class ServletInterceptor implements HandlerInterceptor {
 
         @Override
         public boolean preHandle(HttpServletRequest request, HttpServletResponse response, Object handler) {
-            boolean grantsCors = response.containsHeader(HttpHeaders.ACCESS_CONTROL_ALLOW_ORIGIN);
-            if (!admit(request.getMethod(), request::getHeader, grantsCors, response::setHeader)) {
+            if (!admit(request.getMethod(), request::getHeader, response::setHeader)) {
                 response.setStatus(HttpStatus.FORBIDDEN.value());
                 return false;
             }

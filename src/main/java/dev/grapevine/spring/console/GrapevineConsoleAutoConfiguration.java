@@ -35,13 +35,9 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
-import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.core.env.Environment;
-import org.springframework.web.server.WebFilter;
-import org.springframework.web.servlet.handler.MappedInterceptor;
-import org.springframework.web.util.pattern.PathPatternParser;
 import reactor.core.publisher.Mono;
 
 /**
@@ -107,11 +103,10 @@ class GrapevineConsoleAutoConfiguration {
         Show values = properties.bind(PREFIX + "show-values", Show.class).orElse(Show.NEVER);
         Set<String> roles =
                 properties.bind(PREFIX + "roles", Bindable.setOf(String.class)).orElse(Set.of());
-        String path = path(context);
         return new ConsoleEndpoint(
                 new StatusReader(reporter.node(), reporter, SystemEnvironment.wallClock()),
                 leases::getObject,
-                path.substring(path.lastIndexOf('/') + 1),
+                path(context),
                 access.accessFor(EndpointId.of(ConsoleEndpoint.ID), Access.NONE) == Access.UNRESTRICTED,
                 user -> values.isShown(user, roles));
     }
@@ -121,25 +116,6 @@ class GrapevineConsoleAutoConfiguration {
         String root = PathMapper.getRootPath(
                 context.getBeanProvider(PathMapper.class).orderedStream().toList(), EndpointId.of(ConsoleEndpoint.ID));
         return context.getBean(WebEndpointProperties.class).getBasePath() + "/" + root.replaceAll("^/|/$", "");
-    }
-
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
-    static class WebFlux {
-        @Bean
-        WebFilter grapevineConsoleFilter(ApplicationContext context) {
-            return new ConsoleGuard.ReactiveFilter(PathPatternParser.defaultInstance.parse(path(context) + "/**"));
-        }
-    }
-
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
-    @ConditionalOnClass(name = "org.springframework.web.servlet.DispatcherServlet")
-    static class Mvc {
-        @Bean
-        MappedInterceptor grapevineConsoleInterceptor(ApplicationContext context) {
-            return new MappedInterceptor(new String[] {path(context) + "/**"}, new ConsoleGuard.ServletInterceptor());
-        }
     }
 
     static final class Hints implements RuntimeHintsRegistrar {

@@ -4,6 +4,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.request.CallOutcome;
@@ -51,6 +52,7 @@ final class IncidentRecorder implements GrapevineObserver {
     private final Map<Origin, Failure> failures = new LinkedHashMap<>();
     private final Map<List<Object>, Instant> equalSince = new LinkedHashMap<>(16, 0.75f, true);
     volatile @Nullable Budget budget;
+    volatile @Nullable Instant joined;
 
     IncidentRecorder(InstantSource clock) {
         this.clock = clock;
@@ -77,6 +79,11 @@ final class IncidentRecorder implements GrapevineObserver {
     synchronized Instant since(Comparison found) {
         return Objects.requireNonNullElse(
                 found.differsSince(), equalSince.getOrDefault(List.of(found.map(), found.peer()), found.at()));
+    }
+
+    @Override
+    public void joinChanged(JoinState state) {
+        joined = Objects.requireNonNullElseGet(joined, clock::instant);
     }
 
     @Override

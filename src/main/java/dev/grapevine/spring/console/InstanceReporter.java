@@ -47,15 +47,16 @@ record InstanceReporter(
             @Nullable String version,
             @Nullable String library,
             boolean ready,
+            @Nullable Instant joined,
             Map<String, Object> health,
             Map<String, LinkState> links,
             IncidentRecorder.@Nullable Budget budget,
             List<IncidentRecorder.Incident> incidents,
             List<Task> tasks) {}
 
-    record Task(String name, @Nullable Run last, @Nullable Instant next, ScheduledTask.@Nullable Failure failure) {}
+    record Task(String name, @Nullable Run last, @Nullable Instant next) {}
 
-    record Run(Instant started, String member, ScheduledRun.Status status, int failures) {}
+    record Run(Instant started, String member, ScheduledRun.Status status, int failures, String error) {}
 
     /** Does not wait for the registration, and ignores a node that is stopping or already serves another context. */
     void serve() {
@@ -105,6 +106,7 @@ record InstanceReporter(
                             version,
                             library,
                             ready,
+                            recorder.joined,
                             health,
                             links,
                             recorder.budget,
@@ -115,8 +117,8 @@ record InstanceReporter(
 
     private static Task view(ScheduledTask task) {
         Run last = task.lastRun()
-                .map(run -> new Run(run.started(), run.member(), run.status(), run.failures()))
+                .map(run -> new Run(run.started(), run.member(), run.status(), run.failures(), run.lastError()))
                 .orElse(null);
-        return new Task(task.name(), last, task.nextRun().orElse(null), task.lastFailure());
+        return new Task(task.name(), last, task.nextRun().orElse(null));
     }
 }

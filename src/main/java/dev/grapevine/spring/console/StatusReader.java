@@ -10,10 +10,13 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.membership.Quorum;
+import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.replicated.StoreStats;
+import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.spring.console.IncidentRecorder.Failure;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -21,7 +24,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -32,8 +36,11 @@ record StatusReader(Grapevine node, InstanceReporter reporter, InstantSource clo
 
     private static final int MAX_PROBLEMS = 10;
 
-    /** Normal traffic leaves writes in flight and jobs waiting for less than this. */
-    private static final int SETTLE_SECONDS = 10;
+    private static final int LAG_SECONDS = 30;
+
+    /** Three quarters of the limit of a queue with the default capacity. */
+    private static final long LARGE_QUEUE_BYTES =
+            Math.min(QueueOptions.defaults().capacityBytes(), SystemEnvironment.maxJobBytes() / 10 * 9) / 4 * 3;
 
     /** The lists of problems do not depend on the filter. */
     record Status(
@@ -72,18 +79,18 @@ record StatusReader(Grapevine node, InstanceReporter reporter, InstantSource clo
             Map<String, Long> jobs,
             long bytes,
             @Nullable Instant waitingSince,
-            int workers) {}
+            int workers,
+            Set<String> problems) {}
 
     record LockRow(String name, @Nullable String holder, Instant since, long ageSeconds) {}
 
     Status read(boolean canAct, String filter, @Nullable Integer limit) {
         List<MemberRow> members = members();
         Instant now = clock.instant();
-        Instant settled = now.minusSeconds(SETTLE_SECONDS);
         List<Comparison> comparisons = node.latestComparisons();
-        List<Comparison> lagging = comparisons.stream()
-                .filter(each ->
-                        Objects.requireNonNullElse(each.differsSince(), now).isBefore(settled))
+        List<Comparison> lagging = comparisons.stream() // one comparison alone may have met a write in flight
+                .filter(each -> each.differsSince() != null
+                        && each.differsSince().plusSeconds(LAG_SECONDS).isBefore(each.at()))
                 .sorted(comparing(Comparison::map))
                 .toList();
         Map<String, List<Agreement>> peers =
@@ -91,10 +98,9 @@ record StatusReader(Grapevine node, InstanceReporter reporter, InstantSource clo
         List<StoreStats> stores = matching(node.storeStats(), StoreStats::name, filter);
         stores.sort(comparing(StoreStats::bytes).reversed());
         List<QueueStats> queues = node.queueStats();
-        List<QueueStats> troubled = queues.stream()
-                .filter(queue -> queue.dead() + queue.retrying() > 0
-                        || queue.waitingSince().orElse(now).isBefore(settled))
-                .sorted(comparing(queue -> queue.dead() == 0))
+        List<QueueRow> troubled = queues.stream()
+                .map(queue -> row(queue, now))
+                .filter(queue -> !queue.problems.isEmpty())
                 .toList();
         return new Status(
                 node.cluster(),
@@ -114,10 +120,10 @@ record StatusReader(Grapevine node, InstanceReporter reporter, InstantSource clo
                                 store.entries(),
                                 store.bytes(),
                                 peers.getOrDefault(store.name(), List.of()))),
-                Page.of(matching(queues, QueueStats::queue, filter), 0, limit, this::row),
+                Page.of(matching(queues, QueueStats::queue, filter), 0, limit, queue -> row(queue, now)),
                 locks(filter, 0, limit),
                 Page.of(lagging, 0, MAX_PROBLEMS, this::agreement),
-                Page.of(troubled, 0, MAX_PROBLEMS, this::row));
+                Page.of(troubled, 0, MAX_PROBLEMS, queue -> queue));
     }
 
     Page<LockRow> locks(String filter, @Nullable Integer offset, @Nullable Integer limit) {
@@ -215,15 +221,30 @@ record StatusReader(Grapevine node, InstanceReporter reporter, InstantSource clo
                 reporter.recorder().since(found));
     }
 
-    private QueueRow row(QueueStats queue) {
+    /** A busy queue always has some jobs that wait or are in their first backoff. */
+    private QueueRow row(QueueStats queue, Instant now) {
         Map<String, Long> jobs = Map.of(
                 "waiting", queue.waiting() - queue.running(),
                 "running", queue.running(),
                 "delayed", queue.delayed(),
                 "retrying", queue.retrying(),
+                "failing", queue.failing(),
                 "dead", queue.dead());
         int workers = node.queueAdmin(queue.queue()).workers().size();
+        long age = Duration.between(queue.waitingSince().orElse(now), now).toSeconds();
+        Map<String, Boolean> problems = new TreeMap<>(Map.of(
+                "dead",
+                queue.dead() > 0,
+                "failing",
+                queue.failing() > 0 || queue.retrying() >= 1_000,
+                "unserved",
+                workers == 0 && age > 10,
+                "overdue",
+                workers > 0 && age > 300,
+                "large",
+                queue.bytes() > LARGE_QUEUE_BYTES));
+        problems.values().removeIf(isPresent -> !isPresent);
         return new QueueRow(
-                queue.queue(), jobs, queue.bytes(), queue.waitingSince().orElse(null), workers);
+                queue.queue(), jobs, queue.bytes(), queue.waitingSince().orElse(null), workers, problems.keySet());
     }
 }

@@ -17,17 +17,10 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.slf4j.LoggerFactory;
-import org.springframework.core.NestedExceptionUtils;
 import reactor.core.Disposable;
-import reactor.core.publisher.Flux;
 
 /** A scheduled method, and the counts of the runs that this instance has reported. */
 public final class ScheduledTask {
-
-    private static final int MAX_ERROR_CHARS = 500;
-
-    /** The error of a run on this instance. */
-    public record Failure(Instant at, String error) {}
 
     private final String name;
     private final Schedule schedule;
@@ -37,7 +30,6 @@ public final class ScheduledTask {
     private final Map<Status, Long> runs = new ConcurrentHashMap<>();
     private final LongAdder skipped = new LongAdder();
     private volatile @Nullable Instant startedAt;
-    private volatile @Nullable Failure lastFailure;
 
     public ScheduledTask(
             String name,
@@ -54,31 +46,19 @@ public final class ScheduledTask {
 
     public Disposable start() {
         startedAt = SystemEnvironment.wallClock().instant();
-        return leases.schedule(name, schedule, options, (lease, time) -> Flux.defer(() -> method.apply(lease, time))
-                        .doOnError(this::failed))
+        return leases.schedule(name, schedule, options, method)
                 .subscribe(this::count, error -> LoggerFactory.getLogger(ScheduledTask.class)
                         .error("The scheduled task '{}' no longer runs on this instance", name, error));
-    }
-
-    private void failed(Throwable error) {
-        Throwable root = NestedExceptionUtils.getRootCause(error);
-        String text = error + (root == null ? "" : "; caused by " + root);
-        lastFailure = new Failure(
-                SystemEnvironment.wallClock().instant(), text.substring(0, Math.min(text.length(), MAX_ERROR_CHARS)));
-    }
-
-    public @Nullable Failure lastFailure() {
-        return lastFailure;
-    }
-
-    /** Returns how many runs in the cluster have failed since the last success. */
-    public int failures() {
-        return lastRun().map(ScheduledRun::failures).orElse(0);
     }
 
     private void count(ScheduledRun run) {
         skipped.add(run.skipped());
         runs.merge(run.status(), 1L, Long::sum);
+    }
+
+    /** Returns how many runs in the cluster have failed since the last success. */
+    public int failures() {
+        return lastRun().map(ScheduledRun::failures).orElse(0);
     }
 
     public String name() {

@@ -112,6 +112,9 @@ class FixedDelayTest {
         assertThat(cluster.runUntil(() -> reported.size() == 5, ofMinutes(10))).isTrue();
 
         assertThat(reported).extracting(ScheduledRun::failures).containsExactly(1, 2, 3, 0, 1);
+        assertThat(reported.get(3).lastError()).isEmpty();
+        cluster.crash(1);
+        assertThat(leases(2).lastRun("task").orElseThrow().lastError()).isEqualTo("IllegalStateException: down");
     }
 
     @Test
@@ -263,7 +266,7 @@ class FixedDelayTest {
     void aRunThatWasRecordedWithoutItsEndEndsWhenItIsFound() {
         cluster.awaitMembership(DELAY);
         Instant past = Instant.ofEpochSecond(1_000);
-        TaskRecord old = new TaskRecord(past, past.plusSeconds(1), past, "old", Status.FAILED, 0, 1, 0, null, 0);
+        TaskRecord old = new TaskRecord(past, past.plusSeconds(1), past, "old", Status.FAILED, 0, 1, 0, null, 0, "");
         cluster.await(
                 cluster.node(0)
                         .map("grapevine.schedules", TaskRecord.CODEC)

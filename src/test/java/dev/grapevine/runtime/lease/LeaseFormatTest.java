@@ -42,7 +42,7 @@ class LeaseFormatTest {
     void aTaskRecordKeepsItsFormat() {
         assertFormat(
                 TaskRecord.CODEC,
-                new TaskRecord(at(1), at(2), at(3), "a", Status.FAILED, 4, 5, 0, null, 0),
+                new TaskRecord(at(1), at(2), at(3), "a", Status.FAILED, 4, 5, 0, null, 0, ""),
                 "0000000000000001 0000000000000002 0000000000000003 0001 61 02 0000000000000004 0000000000000005");
     }
 
@@ -50,7 +50,7 @@ class LeaseFormatTest {
     void theRepeatsOfARunFollowTheFieldsOfVersion1() {
         assertFormat(
                 TaskRecord.CODEC,
-                new TaskRecord(at(1), at(2), at(3), "a", Status.RUNNING, 4, 5, 6, null, 0),
+                new TaskRecord(at(1), at(2), at(3), "a", Status.RUNNING, 4, 5, 6, null, 0, ""),
                 "0000000000000001 0000000000000002 0000000000000003 0001 61 00 0000000000000004 0000000000000005 00000006");
     }
 
@@ -58,7 +58,7 @@ class LeaseFormatTest {
     void theEndOfARunFollowsItsRepeatsEvenIfNoneAreLeft() {
         assertFormat(
                 TaskRecord.CODEC,
-                new TaskRecord(at(1), at(2), at(3), "a", Status.FAILED, 4, 5, 0, at(7), 0),
+                new TaskRecord(at(1), at(2), at(3), "a", Status.FAILED, 4, 5, 0, at(7), 0, ""),
                 "0000000000000001 0000000000000002 0000000000000003 0001 61 02 0000000000000004 0000000000000005 00000000"
                         + "0000000000000007");
     }
@@ -67,9 +67,9 @@ class LeaseFormatTest {
     void theFailuresBeforeARunFollowAnUnknownEnd() {
         assertFormat(
                 TaskRecord.CODEC,
-                new TaskRecord(at(1), at(2), at(3), "a", Status.RUNNING, 4, 5, 0, null, 8),
+                new TaskRecord(at(1), at(2), at(3), "a", Status.RUNNING, 4, 5, 0, null, 8, "e"),
                 "0000000000000001 0000000000000002 0000000000000003 0001 61 00 0000000000000004 0000000000000005 00000000"
-                        + "0000000000000000 00000008");
+                        + "0000000000000000 00000008 0001 65");
     }
 
     private static Instant at(long millis) {
@@ -85,7 +85,8 @@ class LeaseFormatTest {
     @Test
     void mutatedTaskRecordsAreReadOrRejected() {
         Instant time = Instant.ofEpochSecond(1_800_000_000);
-        TaskRecord run = new TaskRecord(time, time, time, "member", ScheduledRun.Status.RUNNING, 1, 2, 3, time, 4);
+        TaskRecord run =
+                new TaskRecord(time, time, time, "member", ScheduledRun.Status.RUNNING, 1, 2, 3, time, 4, "down");
 
         Mutations.of(TaskRecord.CODEC::decode)
                 .rejectedBy(RuntimeException.class, "")

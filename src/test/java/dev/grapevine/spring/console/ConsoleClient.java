@@ -26,6 +26,7 @@ final class ConsoleClient implements AutoCloseable {
 
     final ConfigurableApplicationContext context;
     final Grapevine node;
+    String portProperty = "local.management.port";
     String path = "/actuator/grapevineconsole";
 
     private final HttpClient http = HttpClient.newBuilder()
@@ -47,11 +48,10 @@ final class ConsoleClient implements AutoCloseable {
         node = context.getBean(Grapevine.class);
     }
 
-    String origin() {
+    private String origin() {
         var environment = context.getEnvironment();
         return "http://127.0.0.1:"
-                + environment.getProperty(
-                        "local.management.port", environment.getRequiredProperty("local.server.port"));
+                + environment.getProperty(portProperty, environment.getRequiredProperty("local.server.port"));
     }
 
     HttpResponse<String> get(String suffix, String... headers) {

@@ -20,6 +20,8 @@ import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.WebApplicationType;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
@@ -132,9 +134,10 @@ class ConsoleEndpointTest {
         }
     }
 
-    @Test
-    void anotherSiteCannotActEvenIfTheApplicationGrantsCors() {
-        try (ConsoleClient console = run(UNRESTRICTED, "cors=true")) {
+    @ParameterizedTest
+    @ValueSource(strings = {"cors=true", "management.endpoints.web.cors.allowed-origins=*"})
+    void anotherSiteCannotActEvenIfTheApplicationGrantsCors(String cors) {
+        try (ConsoleClient console = run(UNRESTRICTED, cors, "management.endpoints.web.cors.allowed-methods=*")) {
             WorkQueue<String> queue = enqueue(console);
             String withQuery = "cancel-job?name=mails&id=reminder";
 
@@ -144,23 +147,51 @@ class ConsoleEndpointTest {
             assertThat(console.post(withQuery, "a=b", "Content-Type", "application/x-www-form-urlencoded"))
                     .startsWith("415");
             assertThat(console.get("/" + withQuery).statusCode()).isEqualTo(400);
-            assertThat(console.post("cancel-job", JOB, "Origin", "http://other.example"))
+            assertThat(console.post(
+                            "cancel-job",
+                            JOB,
+                            "Origin",
+                            "http://shop.exam",
+                            "Cookie",
+                            "grapevine-origin=http://shop.example"))
                     .startsWith("403");
             assertThat(console.post("cancel-job", JOB, "Sec-Fetch-Site", "same-site"))
                     .startsWith("403");
             assertThat(queue.stats().delayed()).isOne();
 
-            assertThat(console.post("cancel-job", JOB, "Origin", console.origin()))
+            assertThat(console.post(
+                            "cancel-job",
+                            JOB,
+                            "Origin",
+                            "http://shop.example",
+                            "Cookie",
+                            "a=b; grapevine-origin=http://shop.example"))
                     .isEqualTo("200 {\"changed\":1}");
+        }
+    }
+
+    @Test
+    void theConsoleAtTheRootOfTheManagementPortLeavesTheApplicationsPortAlone() {
+        try (ConsoleClient console = run(
+                READ_ONLY,
+                "management.server.port=0",
+                "management.server.address=127.0.0.1",
+                "management.endpoints.web.base-path=/",
+                "management.endpoints.web.exposure.include=grapevineconsole",
+                "management.endpoints.web.path-mapping.grapevineconsole=/")) {
+            console.path = "";
+
+            assertThat(console.get("/", "Accept", "text/html").body()).contains("src=\"././assets/console.js\"");
+            assertThat(console.get("/assets/console.js").headers().map()).containsKey("content-security-policy");
+            console.portProperty = "local.server.port";
+            assertThat(console.get("/assets/console.js").headers().map()).doesNotContainKey("content-security-policy");
         }
     }
 
     @Test
     void badRequestsAreRefusedWithTheirCause() {
         try (ConsoleClient console = run(UNRESTRICTED)) {
-            String[] proxied = {"Origin", "http://proxy.example"}; // a proxy has rewritten the host
-
-            assertThat(console.post("cancel-job", JOB, proxied)).isEqualTo("200 {\"changed\":0}");
+            assertThat(console.post("cancel-job", JOB)).isEqualTo("200 {\"changed\":0}");
             assertThat(console.post("drop-job", "{\"name\":\"mails\"}"))
                     .startsWith("400")
                     .contains("'id' is missing");
@@ -203,7 +234,7 @@ class ConsoleEndpointTest {
                             == 1);
             JsonNode report = console.json("/status").at("/members/1/report");
             assertThat(report.required("version").asString()).isEqualTo("2.0");
-            assertThat(report.at("/tasks/0/failure/error").asString()).contains("no such table");
+            assertThat(report.at("/tasks/0/last/error").asString()).contains("no such table");
             console.path = "/actuator/health";
             assertThat(console.json("").at("/components/grapevine").toString())
                     .contains("\"failingTasks\":[\"billing\"]", "\"UP\"");

@@ -162,7 +162,7 @@ class ConsolePageTest {
         awaitText("jobs", "1 to 20 of 45");
         browser.findElement(By.cssSelector("[data-key=Next]")).sendKeys(Keys.ENTER);
         awaitText("jobs", "21 to 40 of 45");
-        WebElement focused = button("Cancel: reminder-40");
+        WebElement focused = button("Delete: reminder-40");
         browser.executeScript("arguments[0].focus()", focused);
 
         send(1, "POST", "actuator/grapevineconsole/cancel-job", "{\"name\":\"mails\",\"id\":\"reminder-1\"}");
