@@ -27,16 +27,18 @@ const outsiders = new Map();
 let shown, latest, jobs, timer, failure, resultTimer;
 let failures = 0;
 let round = 0;
+let isOutdated = false; // whether the reader has acted or navigated since the shown answer
 
 const millisSince = answer => performance.now() - answer.receivedAt;
 const sees = (one, other) => one.members.some(member => member.id === other.self && member.status !== 'DEAD') || one.members.length < one.memberCount;
 
 /** Behind a balancer, stays with one instance while its answers are recent, and prefers the larger side of a partition. */
-function accept(answer, isUrgent) {
+function accept(answer) {
   answer.receivedAt = performance.now();
   latest = answer;
   const isPeer = !shown || sees(shown, answer) || sees(answer, shown);
-  if (!shown || answer.self === shown.self || answer.memberCount > shown.memberCount || millisSince(shown) > (isPeer ? 5000 : 10000) || (isPeer && isUrgent)) shown = answer;
+  if (!shown || answer.self === shown.self || answer.memberCount > shown.memberCount || millisSince(shown) > 10000 || (isPeer && isOutdated)) shown = answer;
+  isOutdated &&= shown !== answer;
   outsiders.delete(answer.self);
   const isLeaving = answer.members.find(member => member.id === answer.self).report?.health.state === 'LEFT';
   if (!isPeer && !isLeaving) outsiders.set(answer.self, answer);
@@ -45,6 +47,7 @@ function accept(answer, isUrgent) {
 
 async function refresh(isUrgent) {
   clearTimeout(timer);
+  isOutdated ||= isUrgent;
   const current = ++round;
   const {filter, limit, queue, state, offset} = view;
   const [status, page] = await Promise.allSettled([
@@ -53,14 +56,14 @@ async function refresh(isUrgent) {
   if (!document.hidden) timer = setTimeout(refresh, INTERVAL);
   failure = status.reason;
   failures = failure ? failures + 1 : 0;
-  if (!failure) accept(status.value, isUrgent);
+  if (!failure) accept(status.value);
   jobs = page.value || (jobs?.items.length ? jobs : {items: [], error: page.reason?.message});
   if (page.value?.offset > 0 && jobs.items.length === 0) navigate({offset: Math.max(0, jobs.total - sections.JOBS_PER_PAGE)});
   draw();
 }
 
 function draw() {
-  const isStale = failures >= (shown ? 3 : 1) || (shown && (millisSince(latest) > 8000 || millisSince(shown) > 15000));
+  const isStale = failures >= (shown ? 3 : 1) || (shown && (millisSince(latest) > 8000 || millisSince(shown) > 18000));
   const reason = !failure ? 'Waiting for an answer' : failure.name === 'Error' ? failure.message : 'The instance does not answer';
   document.body.dataset.state = isStale ? 'stale' : shown ? 'live' : 'connecting';
   byId('stale').hidden = !isStale;
@@ -92,6 +95,7 @@ function confirmed(question, label) {
   const dialog = byId('confirm');
   render(byId('question'), question);
   render(byId('yes'), label);
+  byId('yes').classList.toggle('critical', /^(Drop|Delete|Retire)/.test(label));
   dialog.returnValue = '';
   dialog.showModal();
   return new Promise(resolve => dialog.addEventListener('close', () => resolve(dialog.returnValue === 'yes'), {once: true}));

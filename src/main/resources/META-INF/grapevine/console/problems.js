@@ -23,7 +23,7 @@ const HEALTH = {
     seeds === 'refused' ? 'The cluster refuses it. Correct its certificate, version or seeds.' : 'Check DNS, the firewall and the seeds.'],
   sessions: ({sessions}) => SESSIONS[sessions] && [critical, `Requests with a session get 503 on @, because ${SESSIONS[sessions][0]}.`, SESSIONS[sessions][1]],
   storage: ({storage}) => storage?.failure && [critical, `The storage cannot be written on @: ${storage.failure}`,
-    'Free or repair the disk. Do not restart the instance, which runs from memory and retries.'],
+    'Free or repair the disk or directory. Do not restart the instance, which runs from memory and retries.'],
   damaged: ({storage}) => storage?.damagedFiles.length && [warning, `Files were damaged or missing at the start of @: ${list(storage.damagedFiles)}.`,
     'Check the disk, then delete the .damaged files. The peers supply what could not be loaded.'],
   disk: ({storage}) => storage?.queuedBytes > 12 << 20 && [warning, 'The disk limits the write rate on @.', 'Use a faster disk, or write less.'],
@@ -122,12 +122,12 @@ function* links(status) {
 }
 
 function* state(status, members) {
-  const share = member => member.report.budget ? member.report.budget.bytes / member.report.budget.limit : 0;
+  const share = ({report: {budget}}) => budget ? Math.floor(100 * budget.bytes / budget.limit) : 0;
   const [fullest] = [...members].sort((a, b) => share(b) - share(a));
-  if (fullest && share(fullest) > 0.8) {
-    yield (share(fullest) > 0.97 ? critical : warning)('budget',
-      `The replicated state takes ${Math.floor(share(fullest) * 100)} % of its budget of ${size(fullest.report.budget.limit)} on ${fullest.name}. At the limit, writes that grow it are refused.`,
-      'Drop a store or dead jobs, or raise the heap or grapevine.state.budget of all instances. A restart does not help.');
+  if (fullest && share(fullest) >= 80) {
+    yield (share(fullest) >= 97 ? critical : warning)('budget',
+      `The replicated state takes ${share(fullest)} % of its budget of ${size(fullest.report.budget.limit)} on ${fullest.name}. At the limit, writes that grow it are refused.`,
+      'The largest stores are listed first below. Drop one or dead jobs, or raise the heap or grapevine.state.budget of all instances. A restart does not help.');
   }
   const {total, items: [first]} = status.lagging;
   if (first) {

@@ -45,6 +45,7 @@ function stateOf({status, silent, report}) {
   if (status === 'SUSPECT' || silent) return ['warning', 'silent', 'suspect'];
   if (!report) return ['plain', 'present', ''];
   if (report.health.state === 'LEFT') return ['plain', 'leaving', 'suspect'];
+  if (report.health.storage?.failure) return ['critical', 'no disk', 'suspect'];
   return report.ready ? ['good', 'ready', ''] : ['warning', 'syncing', 'suspect'];
 }
 
@@ -93,7 +94,7 @@ function agreement(status, store) {
   return peers.length === 0 ? 'No peers' : [
     line(behind, 'warning', 'Differs', () => `from ${names(behind)} for ${age(status, times(behind)[0])}, by ${count(Math.max(...behind.map(peer => peer.missing)), 'write')}`),
     line(busy, 'plain', 'In flight', () => `with ${names(busy)}`),
-    line(equal, 'good', 'Agrees', () => `with ${names(equal)} for ${age(status, times(equal).at(-1))}${unchecked > 30 ? `, as of ${duration(unchecked)} ago` : ''}`),
+    line(equal, 'good', 'Agrees', () => `with ${names(equal)} for ${age(status, times(equal).at(-1))}${unchecked > 30 ? ` (last compared ${duration(unchecked)} ago)` : ''}`),
     line(unknown, 'plain', 'Not compared', () => `with ${names(unknown)}`)];
 }
 
@@ -101,7 +102,7 @@ export function stores(status, view) {
   const budget = status.members.find(member => member.id === status.self)?.report?.budget;
   return [
     budget && html('label', {class: 'summary'}, 'State budget',
-      html('meter', {value: budget.bytes, max: budget.limit, low: budget.limit * 0.8, high: budget.limit * 0.97, optimum: 0}), `${size(budget.bytes)} of ${size(budget.limit)}`),
+      html('meter', {value: budget.bytes, max: budget.limit, low: budget.limit * 0.8, high: budget.limit * 0.97, optimum: 0}), `${size(budget.bytes)} of ${size(budget.limit)}, with the jobs and a reserve for recent writes`),
     table(['Store', '#Entries', '#Size', 'Replicas', ''], status.stores.items,
       store => [[name(store.name), note(store.type)], number(store.entries), size(store.bytes), agreement(status, store),
         !store.name.startsWith('grapevine.') && buttons(actionButton(status, 'Drop', 'drop-store', store.name))],
@@ -114,7 +115,7 @@ export function queues(status, view) {
     {class: `count ${state}`, 'aria-label': `Show ${queue.jobs[state]} ${state} jobs of ${queue.name}`});
   return [
     table(['Queue', ...STATES.map(state => `#${capitalize(state)}`), '#Workers', '#Oldest', '#Size'], status.queues.items,
-      queue => [name(queue.name), ...STATES.map(state => jobs(queue, state)), queue.workers, queue.waitingSince ? age(status, queue.waitingSince) : '–', size(queue.bytes)],
+      queue => [name(queue.name), ...STATES.map(state => jobs(queue, state)), queue.workers || badge('warning', 'None'), queue.waitingSince ? age(status, queue.waitingSince) : '–', size(queue.bytes)],
       view.filter ? 'No queue matches.' : 'No queue holds jobs.'),
     more(status.queues, view, 'The first')];
 }
@@ -140,8 +141,10 @@ export function tasks(status, view) {
   const level = {SUCCEEDED: 'good', RUNNING: 'plain'};
   return table(['Task', 'Last run', 'Next run', ''], tasksOf(status).filter(task => task.name.toLowerCase().includes(view.filter.trim().toLowerCase())),
     task => [name(task.name),
-      task.last ? [badge(level[task.last.status] ?? 'warning', capitalize(task.last.status)), ' ', when(status, task.last.started), ` on ${task.last.member}`] : 'Never',
-      !task.next ? '–' : Math.abs(secondsSince(status, task.next)) < 2 ? 'now' : when(status, task.next), task.isLocal ? buttons(actionButton(status, 'Run now', 'run-task', task.name)) : note('on other instances')],
+      task.last ? [badge(level[task.last.status] ?? 'warning', capitalize(task.last.status)), ' ',
+        task.last.status === 'RUNNING' ? `for ${age(status, task.last.started)}` : when(status, task.last.started), ` on ${task.last.member}`,
+        task.last.failures > 0 && note(`${count(task.last.failures, 'failure')} since the last success`)] : 'Never',
+      !task.next ? '–' : secondsSince(status, task.next) > -1 ? 'due' : when(status, task.next), task.isLocal ? buttons(actionButton(status, 'Run now', 'run-task', task.name)) : note('on other instances')],
     view.filter ? 'No task matches.' : 'No task is scheduled.');
 }
 

@@ -33,6 +33,8 @@ final class Chromium {
         options.addArguments("--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--hide-scrollbars");
         // Without a screen a tab may get no frame for a minute, and a card that fades in stays invisible.
         options.addArguments("--force-prefers-reduced-motion");
+        // A name for loopback that browsers treat like any other plain HTTP host.
+        options.addArguments("--no-proxy-server", "--host-resolver-rules=MAP ops.test 127.0.0.1");
         return new ChromeDriver(
                 new ChromeDriverService.Builder().usingDriverExecutable(DRIVER).build(), options);
     }

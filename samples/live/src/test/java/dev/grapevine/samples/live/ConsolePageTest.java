@@ -112,6 +112,7 @@ class ConsolePageTest {
 
         assertThat(text("jobs")).contains("Connection refused: smtp.internal:25");
         awaitNoText("result", "started");
+        awaitNoText("stores", "Not compared");
         browser.executeScript("document.activeElement.blur()");
         shoot("console", "light", 1180);
         shoot("console-dark", "dark", 1180);
@@ -264,7 +265,7 @@ class ConsolePageTest {
     }
 
     private static void await(String what, BooleanSupplier condition) {
-        new WebDriverWait(browser, Duration.ofSeconds(Long.getLong("w", 120)), Duration.ofMillis(100))
+        new WebDriverWait(browser, Duration.ofSeconds(120), Duration.ofMillis(100))
                 .ignoring(StaleElementReferenceException.class)
                 .withMessage(() -> "waited for " + what + "; the page shows:\n"
                         + browser.findElement(By.tagName("body")).getText())

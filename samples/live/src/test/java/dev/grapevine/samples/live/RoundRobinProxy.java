@@ -29,7 +29,7 @@ final class RoundRobinProxy implements AutoCloseable {
     }
 
     String url() {
-        return "http://" + HOST + ":" + server.port() + PREFIX;
+        return "http://ops.test:" + server.port() + PREFIX;
     }
 
     private Mono<Void> forward(HttpServerRequest request, HttpServerResponse response) {
