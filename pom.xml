@@ -1127,6 +1127,7 @@
           </excludePackageNames>
           <!-- @hidden covers neither the nested types of a type, nor its "Use" page. -->
           <sourceFileExcludes>
+            <exclude>dev/grapevine/protocol/PresenceIndex.java</exclude>
             <exclude>dev/grapevine/protocol/frame/Affiliation.java</exclude>
             <exclude>dev/grapevine/protocol/frame/AntiEntropyFrame.java</exclude>
             <exclude>dev/grapevine/protocol/frame/CallMessage.java</exclude>

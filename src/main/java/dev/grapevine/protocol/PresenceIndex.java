@@ -34,7 +34,6 @@ public final class PresenceIndex<T> {
 
     record Change(Origin member, Bytes item, boolean isAdded) {}
 
-    /** @hidden */
     public record Count(Origin member, String item, long value) {}
 
     final String store;

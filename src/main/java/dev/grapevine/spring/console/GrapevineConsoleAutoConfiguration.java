@@ -100,9 +100,9 @@ class GrapevineConsoleAutoConfiguration {
             EndpointAccessResolver access,
             ApplicationContext context) {
         Binder properties = Binder.get(context.getEnvironment());
-        Show values = properties.bind(PREFIX + "show-values", Show.class).orElse(Show.NEVER);
+        Show values = properties.bind(PREFIX + "show-values", Show.class).orElseGet(() -> Show.NEVER);
         Set<String> roles =
-                properties.bind(PREFIX + "roles", Bindable.setOf(String.class)).orElse(Set.of());
+                properties.bind(PREFIX + "roles", Bindable.setOf(String.class)).orElseGet(Set::of);
         return new ConsoleEndpoint(
                 new StatusReader(reporter.node(), reporter, SystemEnvironment.wallClock()),
                 leases::getObject,
