@@ -86,8 +86,8 @@ class ConsolePageTest {
         awaitText("stores", "1,200");
         awaitText("stores", "Agrees with live-");
         awaitText("members", "3 answering, 3 expected");
+        await("three reports", () -> text("members").split("Ready", -1).length == 4);
 
-        assertThat(text("members").split("Ready", -1)).hasSize(4);
         assertThat(text("members")).contains("2.4.1", "this instance").containsPattern("\\d ms");
         assertThat(text("tasks")).contains("daily-digest", "sync-prices");
         assertThat(text("source")).startsWith("Answered by live-");
