@@ -9,6 +9,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -43,8 +44,7 @@ final class ConsoleClient implements AutoCloseable {
                         "server.address=127.0.0.1",
                         "server.port=0",
                         "management.endpoints.web.exposure.include=*")
-                .properties(properties)
-                .run();
+                .run(Stream.of(properties).map(property -> "--" + property).toArray(String[]::new));
         node = context.getBean(Grapevine.class);
     }
 
