@@ -58,7 +58,7 @@
     <grapevine.full.phase>none</grapevine.full.phase>
     <grapevine.released.phase>none</grapevine.released.phase>
     <!-- The tests that have an execution of their own, from the second tier on. -->
-    <grapevine.special-tests>**/*ProcessTest.java,**/*TckTest.java,**/*BlockHoundTest.java,**/*BareClasspathTest.java,**/*NoActuatorTest.java,**/*SpringCloudTest.java,**/*TracerTest.java,**/*NativeTlsTest.java,**/*TomcatTest.java,**/*FlywayTest.java,**/*OldVersionsTest.java</grapevine.special-tests>
+    <grapevine.special-tests>**/*ProcessTest.java,**/*TckTest.java,**/*BlockHoundTest.java,**/*BareClasspathTest.java,**/*NoActuatorTest.java,**/*SpringCloudTest.java,**/*TracerTest.java,**/*NativeTlsTest.java,**/*TomcatTest.java,**/*FlywayTest.java,**/*JpaTest.java,**/*OldVersionsTest.java</grapevine.special-tests>
     <!-- The console shows totals and failures. Stack traces and test output go to surefire-reports. -->
     <grapevine.brief>true</grapevine.brief>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
@@ -95,6 +95,7 @@
     <spring-cloud-bus.version>5.0.1</spring-cloud-bus.version>
     <opentelemetry-agent.version>2.34.0</opentelemetry-agent.version>
     <vertx.version>5.1.5</vertx.version>
+    <bucket4j.version>8.19.0</bucket4j.version>
     <surefire.version>3.5.4</surefire.version>
     <blockhound.version>1.0.15.RELEASE</blockhound.version>
   </properties>
@@ -272,6 +273,22 @@
       <groupId>io.r2dbc</groupId>
       <artifactId>r2dbc-spi</artifactId>
       <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>com.bucket4j</groupId>
+      <artifactId>bucket4j_jdk17-core</artifactId>
+      <version>${bucket4j.version}</version>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-hibernate</artifactId>
+      <optional>true</optional>
+      <exclusions>
+        <!-- With these, every application in the tests would start a database. The execution "jpa" adds them. -->
+        <exclusion><groupId>org.springframework</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>org.springframework.boot</groupId><artifactId>*</artifactId></exclusion>
+      </exclusions>
     </dependency>
     <!-- Optional: for the tests of applications. -->
     <dependency>
@@ -480,6 +497,14 @@
     <dependency>
       <groupId>junit</groupId>
       <artifactId>junit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- Bucket4j's test kit for proxy managers. -->
+    <dependency>
+      <groupId>com.bucket4j</groupId>
+      <artifactId>bucket4j_jdk17-core</artifactId>
+      <version>${bucket4j.version}</version>
+      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <!-- To check the dashboard and the alert rules against a real scrape. -->
@@ -798,6 +823,27 @@
             </configuration>
           </execution>
           <execution>
+            <!-- The same holds for Spring's JPA support. -->
+            <id>jpa</id>
+            <phase>${grapevine.ci.phase}</phase>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <includes>**/*JpaTest.java</includes>
+              <additionalClasspathDependencies>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-jpa</artifactId>
+                  <version>${spring-boot.version}</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-starter-jdbc</artifactId>
+                  <version>${spring-boot.version}</version>
+                </additionalClasspathDependency>
+              </additionalClasspathDependencies>
+            </configuration>
+          </execution>
+          <execution>
             <!-- Without the optional jars, which a filtered class loader would only imitate. -->
             <id>bare-classpath</id>
             <phase>${grapevine.ci.phase}</phase>
@@ -812,6 +858,8 @@
                 <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.vertx:*</classpathDependencyExclude>
+                <classpathDependencyExclude>com.bucket4j:*</classpathDependencyExclude>
+                <classpathDependencyExclude>com.github.ben-manes.caffeine:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.r2dbc:*</classpathDependencyExclude>
                 <classpathDependencyExclude>tools.jackson.core:*</classpathDependencyExclude>
                 <classpathDependencyExclude>com.fasterxml.jackson.core:*</classpathDependencyExclude>
@@ -946,6 +994,9 @@
                 <classpathDependencyExclude>io.micrometer:micrometer-tracing*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:context-propagation</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework:spring-tx</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.boot:spring-boot-hibernate</classpathDependencyExclude>
+                <classpathDependencyExclude>org.hibernate.orm:*</classpathDependencyExclude>
+                <classpathDependencyExclude>com.bucket4j:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.r2dbc:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework:spring-context-support</classpathDependencyExclude>
                 <classpathDependencyExclude>com.github.ben-manes.caffeine:caffeine</classpathDependencyExclude>
@@ -1024,6 +1075,7 @@
           <parameter>
             <includes>
               <include>dev.grapevine</include>
+              <include>dev.grapevine.bucket4j</include>
               <include>dev.grapevine.bytes</include>
               <include>dev.grapevine.cache</include>
               <include>dev.grapevine.codec</include>
@@ -1034,6 +1086,7 @@
               <include>dev.grapevine.observe</include>
               <include>dev.grapevine.queue</include>
               <include>dev.grapevine.lease</include>
+              <include>dev.grapevine.limit</include>
               <include>dev.grapevine.storage</include>
               <include>dev.grapevine.replicated</include>
               <include>dev.grapevine.request</include>
@@ -1119,9 +1172,10 @@
             dev.grapevine.protocol.topics.causal, dev.grapevine.protocol.topics.inbound, dev.grapevine.protocol.topics.outbound,
             dev.grapevine.protocol.topics.replay, dev.grapevine.protocol.topics.stream, dev.grapevine.protocol.writes,
             dev.grapevine.runtime.call, dev.grapevine.runtime.cluster, dev.grapevine.runtime.ingress, dev.grapevine.runtime.lease,
+            dev.grapevine.runtime.limit,
             dev.grapevine.runtime.link, dev.grapevine.runtime.node, dev.grapevine.runtime.storage, dev.grapevine.runtime.store,
             dev.grapevine.runtime.support, dev.grapevine.runtime.topic, dev.grapevine.simulation.network, dev.grapevine.spring.console,
-            dev.grapevine.spring.restart,
+            dev.grapevine.spring.hibernate, dev.grapevine.spring.restart,
             dev.grapevine.spring.session, dev.grapevine.spring.stomp, dev.grapevine.spring.support, dev.grapevine.spring.test,
             dev.grapevine.storage.log, dev.grapevine.transport.rsocket.tls
           </excludePackageNames>

@@ -4,6 +4,9 @@ import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.lease.HeldLease;
 import dev.grapevine.lease.Leases;
+import dev.grapevine.limit.BucketStore;
+import dev.grapevine.limit.RateLimit;
+import dev.grapevine.limit.RateLimiter;
 import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -34,7 +37,9 @@ import dev.grapevine.replicated.StoreStats;
 import dev.grapevine.request.Service;
 import dev.grapevine.runtime.call.CallRuntime;
 import dev.grapevine.runtime.lease.LeaseRuntime;
+import dev.grapevine.runtime.limit.BucketRuntime;
 import dev.grapevine.runtime.node.BackupWriter;
+import dev.grapevine.runtime.node.BucketNodeAdapter;
 import dev.grapevine.runtime.node.DataTypeFactory;
 import dev.grapevine.runtime.node.HandleRegistry;
 import dev.grapevine.runtime.node.LeaseNodeAdapter;
@@ -83,6 +88,7 @@ final class DefaultGrapevine implements Grapevine {
     private final DataTypeFactory dataTypes;
     private final StoreDropper dropper;
     private final LeaseRuntime leases;
+    private final BucketRuntime buckets;
     private final NodeJoiner joiner;
     private final NodeShutdown shutdown;
     private final NodeBinder binder;
@@ -103,7 +109,9 @@ final class DefaultGrapevine implements Grapevine {
         this.dropper = new StoreDropper(views.stores(), node.ingress());
         this.leases = new LeaseRuntime(new LeaseNodeAdapter(node, dataTypes, this::ready));
         this.joiner = new NodeJoiner(node);
-        this.shutdown = new NodeShutdown(node, leases);
+        this.buckets = new BucketRuntime(
+                new BucketNodeAdapter(node, Mono.defer(this::synced)), config.rateLimitMemory(), node.observer());
+        this.shutdown = new NodeShutdown(node, leases, buckets);
         this.binder = new NodeBinder(node, shutdown);
     }
 
@@ -119,12 +127,16 @@ final class DefaultGrapevine implements Grapevine {
 
     @Override
     public Mono<Void> ready() {
+        return synced().then(buckets.announced()).then(calls.announced());
+    }
+
+    private Mono<Void> synced() {
         return views.filling()
                 .changes(config.environment().lifecycle())
                 .filter(Filling::isReady)
                 .next()
                 .switchIfEmpty(Mono.error(StoppedErrors::create))
-                .then(calls.announced());
+                .then();
     }
 
     @Override
@@ -297,6 +309,17 @@ final class DefaultGrapevine implements Grapevine {
                     "Cannot compute " + rule + ": expectedMembers (grapevine.expected-members) is not set");
         }
         return leases.leases(rule);
+    }
+
+    @Override
+    public RateLimiter rateLimiter(String name, RateLimit limit) {
+        HandleRegistry.checkName("rate limiter", name);
+        return buckets.limiter(name, Objects.requireNonNull(limit, "limit"));
+    }
+
+    @Override
+    public BucketStore bucketStore(String name, BucketStore.Operation operation) {
+        return buckets.store(name, Objects.requireNonNull(operation, "operation"));
     }
 
     @Override

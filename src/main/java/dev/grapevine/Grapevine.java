@@ -3,6 +3,9 @@ package dev.grapevine;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.lease.HeldLease;
 import dev.grapevine.lease.Leases;
+import dev.grapevine.limit.BucketStore;
+import dev.grapevine.limit.RateLimit;
+import dev.grapevine.limit.RateLimiter;
 import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -579,6 +582,31 @@ public interface Grapevine extends AutoCloseable {
      */
     default Leases leases(Replicas rule) {
         throw new UnsupportedOperationException(getClass().getName() + " does not support leases");
+    }
+
+    /**
+     * Opens a rate limiter. Open it when the application starts: only members that have opened one hold buckets.
+     *
+     * @param name the name, 1 to 128 characters
+     * @param limit the limit of each key. Limiters share buckets if they have the same name and the same limit, so a
+     *     changed limit starts with full buckets
+     * @return the limiter
+     * @throws IllegalArgumentException if the name is blank or too long
+     */
+    default RateLimiter rateLimiter(String name, RateLimit limit) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support rate limits");
+    }
+
+    /**
+     * Opens the store of an adapter for a rate-limiting library.
+     *
+     * @param name the name, 1 to 100 characters
+     * @param operation interprets the commands. It must be the same for all calls with this name, on all members
+     * @return the store
+     * @throws IllegalArgumentException if the name is empty or too long
+     */
+    default BucketStore bucketStore(String name, BucketStore.Operation operation) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support rate limits");
     }
 
     /**

@@ -3,6 +3,7 @@ package dev.grapevine;
 import dev.grapevine.discovery.Seed;
 import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.discovery.SeedRegistry;
+import dev.grapevine.internal.Arguments;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
@@ -90,6 +91,7 @@ public final class GrapevineBuilder {
     private GrapevineTracing tracing = GrapevineTracing.NONE;
     private long backlogBytes = SystemEnvironment.defaultBacklogBytes();
     private long stateBudget = SystemEnvironment.defaultStateBudget();
+    private long rateLimitMemory = 32 << 20;
     private @Nullable Duration shutdownTimeout;
     private @Nullable Duration drainTimeout;
     private Duration lastCopyTimeout = DEFAULT_LAST_COPY_TIMEOUT;
@@ -395,6 +397,19 @@ public final class GrapevineBuilder {
     }
 
     /**
+     * Sets the heap that the buckets of all {@linkplain Grapevine#rateLimiter rate limits} may take on this member,
+     * apart from the {@link #stateBudget}. The default is 32 MiB, or 262,144 buckets. An evicted bucket is full again.
+     *
+     * @param bytes at least 1 MiB
+     * @return this builder
+     */
+    public GrapevineBuilder rateLimitMemory(long bytes) {
+        Arguments.atLeast(1 << 20, bytes, "rateLimitMemory");
+        this.rateLimitMemory = bytes;
+        return this;
+    }
+
+    /**
      * Sets the deadline of a shutdown: the total time of {@link Grapevine#leave()}, {@link Grapevine#drain()} and
      * {@link Grapevine#stop()}, whatever the peers and handlers do. Its last 5 s, or at most half of it, are reserved
      * for the last writes and messages.
@@ -645,6 +660,7 @@ public final class GrapevineBuilder {
                 effectiveSettings(),
                 backlogBytes,
                 stateBudget,
+                rateLimitMemory,
                 lastCopyTimeout,
                 shutdown,
                 disk,

@@ -20,6 +20,7 @@ import dev.grapevine.request.CallOutcome;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.Distrust;
 import dev.grapevine.tls.TlsStatus;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
@@ -35,6 +36,7 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -108,6 +110,8 @@ import org.jspecify.annotations.Nullable;
  *   <tr><td>{@code grapevine.jobs.running}, {@code grapevine.jobs.stored.bytes}, {@code grapevine.jobs.oldest.age}</td>
  *     <td>gauges: those at a worker, their size, and seconds since the oldest waiting one became due</td><td>{@code queue}</td></tr>
  *   <tr><td>{@code grapevine.jobs.retries}, {@code .dead.letters}</td><td>counters</td><td>{@code queue}</td></tr>
+ *   <tr><td>{@code grapevine.limits.attempts}</td><td>counter</td><td>{@code limiter}; {@code outcome}: granted, refused</td></tr>
+ *   <tr><td>{@code grapevine.limits.evictions}</td><td>counter, buckets evicted while in use</td><td></td></tr>
  *   <tr><td>{@code grapevine.dropped}</td><td>counter</td><td>{@code reason}: outbox_full, lagging, no_link;
  *     {@code lane}: control, critical, data, bulk</td></tr>
  *   <tr><td>{@code grapevine.backlog.messages}, {@code .bytes}</td><td>gauges, messages not consumed yet</td>
@@ -119,7 +123,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only {@code grapevine.links.unhealthy} identifies members. Every other tag value is registered at zero when a
  * registry is bound. The first topics, up to a limit, are tagged by name. Further topics are tagged {@code other},
- * as is a topic of that name. Services and queues each have the same limit.
+ * as is a topic of that name. Services, queues and limiters each have the same limit.
  *
  * <p>As usual in Micrometer, a registry references this observer weakly; the node keeps it reachable. Nodes that share
  * a registry need distinguishing tags. This class is thread-safe.
@@ -140,6 +144,8 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     private final MetersByName<TopicMeters> topics;
     private final MetersByName<OutcomeTimers> services;
     private final MetersByName<QueueMeters> queues;
+    private final MetersByName<LimiterMeters> limiters;
+    private final LongAdder bucketEvictions = new LongAdder();
     private final EnumCounters<MemberStatus> departures;
     private final EnumCounters<ProtocolEvent> probes;
     private final EnumCounters<ProtocolEvent> protocol;
@@ -183,6 +189,7 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
                 maxTopics,
                 () -> new OutcomeTimers("grapevine.requests", "Time from making a request until it ends"));
         this.queues = new MetersByName<>(this.tags, "queue", maxTopics, QueueMeters::new);
+        this.limiters = new MetersByName<>(this.tags, "limiter", maxTopics, LimiterMeters::new);
         this.tls = new TlsMeters(this.tags);
         this.storage = new StorageMeters(this.tags);
         this.departures = new EnumCounters<>(
@@ -250,6 +257,11 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
         topics.bindTo(registry);
         services.bindTo(registry);
         queues.bindTo(registry);
+        limiters.bindTo(registry);
+        FunctionCounter.builder("grapevine.limits.evictions", bucketEvictions, LongAdder::sum)
+                .tags(tags)
+                .description("Buckets that were evicted while in use")
+                .register(registry);
         roundTrips.add(Timer.builder("grapevine.probe.rtt")
                 .tags(tags)
                 .description("Round-trip time of acknowledged direct probes")
@@ -435,6 +447,16 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     @Override
     public void requestEnded(String service, CallOutcome outcome, long nanos) {
         services.of(service).record(outcome, nanos);
+    }
+
+    @Override
+    public void permitsRequested(String limiter, boolean isGranted) {
+        limiters.of(limiter).record(isGranted);
+    }
+
+    @Override
+    public void bucketEvicted() {
+        bucketEvictions.increment();
     }
 
     @Override

@@ -170,6 +170,16 @@ final class CompositeObserver implements GrapevineObserver {
     }
 
     @Override
+    public void permitsRequested(String limiter, boolean isGranted) {
+        each(observer -> observer.permitsRequested(limiter, isGranted));
+    }
+
+    @Override
+    public void bucketEvicted() {
+        each(GrapevineObserver::bucketEvicted);
+    }
+
+    @Override
     public void jobEnded(String queue, CallOutcome outcome, long nanos) {
         each(observer -> observer.jobEnded(queue, outcome, nanos));
     }

@@ -217,6 +217,17 @@ public interface GrapevineObserver {
     default void requestEnded(String service, CallOutcome outcome, long nanos) {}
 
     /**
+     * Called when a rate limiter has answered an attempt of this member.
+     *
+     * @param limiter the limiter's name
+     * @param isGranted the verdict
+     */
+    default void permitsRequested(String limiter, boolean isGranted) {}
+
+    /** Called when this member has evicted a bucket that was in use, because of the rate limits' memory limit. */
+    default void bucketEvicted() {}
+
+    /**
      * Called when a job that this member sent has ended.
      *
      * @param queue the name of the queue

@@ -25,6 +25,7 @@ final class NodeFactory {
     /** These properties are bound here, because {@link GrapevineProperties} is a public record and cannot grow. */
     private static final String STATE_BUDGET = "grapevine.state.budget";
 
+    private static final String LIMIT_MEMORY = "grapevine.rate-limits.memory";
     private static final String SHUTDOWN_TIMEOUT = "grapevine.shutdown-timeout";
     private static final String LAST_COPY_TIMEOUT = "grapevine.jobs.last-copy-timeout";
     private static final String MAX_PEERS = "grapevine.max-peers";
@@ -78,6 +79,9 @@ final class NodeFactory {
         UnquotingBindHandler.bind(environment, STATE_BUDGET, DataSize.class)
                 .ifBound(budget ->
                         PropertyValidator.valid(STATE_BUDGET, budget, () -> builder.stateBudget(budget.toBytes())));
+        UnquotingBindHandler.bind(environment, LIMIT_MEMORY, DataSize.class)
+                .ifBound(size ->
+                        PropertyValidator.valid(LIMIT_MEMORY, size, () -> builder.rateLimitMemory(size.toBytes())));
         UnquotingBindHandler.bind(environment, MAX_PEERS, Integer.class)
                 .map(peers -> PropertyValidator.atLeast(MAX_PEERS, peers, 1))
                 .ifBound(peers -> builder.settings(node -> node.withOverlay(overlay -> overlay.withMaxPeers(peers))));

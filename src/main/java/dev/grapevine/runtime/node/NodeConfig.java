@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param epoch the epoch of this start, or null to use the wall clock
  * @param backlogBytes the budget of the subscriber backlog
  * @param stateBudget the budget of all stores and enqueued jobs, in bytes
+ * @param rateLimitMemory the budget of the buckets of rate limits, in bytes
  * @param lastCopyTimeout how long suspected jobs are kept from the last copy of the data
  * @param shutdown the time limits of a stop
  * @param disk where the stores are persisted, or null to hold them only in memory
@@ -55,6 +56,7 @@ public record NodeConfig(
         NodeSettings settings,
         long backlogBytes,
         long stateBudget,
+        long rateLimitMemory,
         Duration lastCopyTimeout,
         ShutdownTimeouts shutdown,
         @Nullable Disk disk,

@@ -8,6 +8,7 @@ import dev.grapevine.runtime.SimulatedScheduler;
 import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.call.CallRuntime;
 import dev.grapevine.runtime.lease.LeaseRuntime;
+import dev.grapevine.runtime.limit.BucketRuntime;
 import dev.grapevine.runtime.link.PeerLinks;
 import dev.grapevine.runtime.node.ShutdownTimeouts.Cutoff;
 import dev.grapevine.runtime.support.StopHook;
@@ -50,11 +51,12 @@ public final class NodeShutdown {
     private final Lifecycle lifecycle;
     private final CallRuntime calls;
     private final LeaseRuntime leases;
+    private final BucketRuntime buckets;
     private final ShutdownTimeouts timeouts;
     private final ShutdownSummary summary = new ShutdownSummary();
     private final Sinks.Empty<Void> linksClosed = Sinks.empty();
 
-    private final Mono<Void> left = step(this::announce);
+    private final Mono<Void> left = step(() -> handOverBuckets().then(Mono.defer(this::announce)));
     private final Mono<Void> drained = left.then(step(this::drainWork));
     private final Mono<Void> handedOver = drained.then(step(this::handOver));
     private final Mono<Void> closed = Mono.defer(this::close).cache();
@@ -72,12 +74,13 @@ public final class NodeShutdown {
     /** Whether code on a user thread has subscribed to the stop, so that a topic handler may be waiting for it. */
     private volatile boolean isAwaitedByUser;
 
-    public NodeShutdown(NodeComponents node, LeaseRuntime leases) {
+    public NodeShutdown(NodeComponents node, LeaseRuntime leases, BucketRuntime buckets) {
         this.node = node;
         this.status = node.status();
         this.lifecycle = status.lifecycle();
         this.calls = node.calls();
         this.leases = leases;
+        this.buckets = buckets;
         this.timeouts = node.config().shutdown();
     }
 
@@ -158,6 +161,15 @@ public final class NodeShutdown {
     /** Time beyond the cutoff is not counted, so that a pause of the process does not take the data's reserve. */
     private void resume(Cutoff latest) {
         origin = now() - Math.min(spent, timeouts.at(latest));
+    }
+
+    /** Precedes the leave, which moves their keys. Most of the time is kept for the state. */
+    private Mono<Void> handOverBuckets() {
+        return buckets.isUsed()
+                ? buckets.handOver()
+                        .take(until(Cutoff.WORK).dividedBy(8), eventLoop())
+                        .publishOn(eventLoop())
+                : Mono.empty();
     }
 
     private Mono<Void> announce() {

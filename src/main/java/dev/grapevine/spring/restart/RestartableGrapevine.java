@@ -4,6 +4,9 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.lease.HeldLease;
 import dev.grapevine.lease.Leases;
+import dev.grapevine.limit.BucketStore;
+import dev.grapevine.limit.RateLimit;
+import dev.grapevine.limit.RateLimiter;
 import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -300,6 +303,17 @@ public final class RestartableGrapevine implements Grapevine {
     @Override
     public QueueAdmin queueAdmin(String name) {
         return new RestartableQueueAdmin(new NodeScoped<>(() -> node, now -> now.queueAdmin(name)));
+    }
+
+    @Override
+    public RateLimiter rateLimiter(String name, RateLimit limit) {
+        return new RestartableLimiter(new NodeScoped<>(() -> node, now -> now.rateLimiter(name, limit)));
+    }
+
+    @Override
+    public BucketStore bucketStore(String name, BucketStore.Operation operation) {
+        NodeScoped<BucketStore> store = new NodeScoped<>(() -> node, now -> now.bucketStore(name, operation));
+        return (key, command) -> store.get().execute(key, command);
     }
 
     @Override

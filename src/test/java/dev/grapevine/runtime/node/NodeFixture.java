@@ -64,6 +64,7 @@ final class NodeFixture {
                 NodeSettings.DEFAULT,
                 1L << 30,
                 1L << 30,
+                1L << 20,
                 Duration.ZERO,
                 ShutdownTimeouts.of(null, null, NodeSettings.DEFAULT),
                 null,
