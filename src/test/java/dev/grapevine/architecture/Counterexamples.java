@@ -108,12 +108,12 @@ final class Counterexamples {
                 "clock",
                 "crdt",
                 "protocol",
-                "topic, request, queue, lease, replicated, observe, codec, discovery, tls, storage",
+                "topic, request, queue, lease, limit, replicated, observe, codec, discovery, tls, storage",
                 "wire",
                 "transport",
                 "runtime",
                 "(root)",
-                "cache, vertx",
+                "cache, vertx, bucket4j",
                 "simulation",
                 "test",
                 "micrometer");
@@ -140,6 +140,8 @@ final class Counterexamples {
                 "org.springframework.test.context.ContextCustomizer customizer");
         breaks("org.junit.. only in test", "spring", "org.junit.jupiter.api.extension.Extension extension");
         breaks("io.vertx.. only in vertx", "spring", "io.vertx.core.Vertx vertx");
+        breaks("io.github.bucket4j.. only in bucket4j, spring", "runtime", "io.github.bucket4j.Bucket bucket");
+        breaks("org.hibernate.. only in spring.hibernate", "spring", "org.hibernate.Session session");
         breaks("io.r2dbc.. only in discovery, spring", "runtime", "io.r2dbc.spi.Connection connection");
         breaks("io.micrometer.. only in micrometer, spring", "runtime", "io.micrometer.core.instrument.Meter meter");
         breaks("tools.jackson.. only in codec, spring", "runtime", "tools.jackson.databind.ObjectMapper mapper");

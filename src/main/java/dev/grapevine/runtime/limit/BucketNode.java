@@ -20,7 +20,7 @@ public interface BucketNode {
     /** Completes after the initial sync. */
     Mono<Void> synced();
 
-    boolean isSyncedWithPeers();
+    boolean hasPeers();
 
     Mono<Void> delay(Duration duration);
 

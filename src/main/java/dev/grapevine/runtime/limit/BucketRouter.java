@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Flux;
@@ -48,7 +49,9 @@ final class BucketRouter implements BucketStore {
     private static final Duration SYNC_TIMEOUT = TIMEOUT.dividedBy(2);
 
     private static final Duration PROBE_INTERVAL = Duration.ofMillis(100);
-    private static final int ATTEMPTS = 2;
+    /** Ends a command's attempts after its second timeout. */
+    private static final long RETRY_NANOS = TIMEOUT.toNanos() * 3 / 2;
+
     private static final int BATCH_SIZE = 256;
     private static final int CONCURRENT_BATCHES = 8;
 
@@ -56,6 +59,7 @@ final class BucketRouter implements BucketStore {
     private final RequestService<BucketMessage, byte[]> service;
     private final Operation operation;
     private final CompletableFuture<Void> announced;
+    private @Nullable CompletableFuture<Void> opening;
     /** Guards itself and the fields below. */
     private final BucketTable table;
 
@@ -94,9 +98,17 @@ final class BucketRouter implements BucketStore {
     @Override
     public Mono<byte[]> execute(String key, byte[] command) {
         Item item = new Item(digest(key), 0, false, Bytes.wrap(command));
-        Mono<byte[]> run = run(item, List.of(), ATTEMPTS);
-        return Mono.defer(() ->
-                !announced.isDone() && node.isSyncedWithPeers() ? announced().then(run) : run);
+        Mono<byte[]> run = Mono.defer(() -> run(item, List.of(), node.now()));
+        return Mono.defer(
+                () -> !announced.isDone() && node.hasPeers() ? awaitOpening().then(run) : run);
+    }
+
+    /** Members that open a store together would each decide alone. A long initial sync delays only the first calls. */
+    private synchronized Mono<Void> awaitOpening() {
+        if (opening == null) {
+            opening = start(announced().or(node.delay(SYNC_TIMEOUT)));
+        }
+        return await(opening);
     }
 
     /** Clients choose the keys, so they must not be able to find collisions. */
@@ -113,7 +125,7 @@ final class BucketRouter implements BucketStore {
 
     private Mono<byte[]> handle(BucketMessage message) {
         return switch (message.type()) {
-            case BucketMessage.RUN -> run(message.items().get(0), message.excluded(), ATTEMPTS);
+            case BucketMessage.RUN -> run(message.items().get(0), message.excluded(), node.now());
             case BucketMessage.MERGE ->
                 deliver(message.items(), message.excluded()).then(Mono.empty());
             case BucketMessage.SYNC -> {
@@ -126,7 +138,7 @@ final class BucketRouter implements BucketStore {
         };
     }
 
-    private Mono<byte[]> run(Item command, List<MemberId> excluded, int attempts) {
+    private Mono<byte[]> run(Item command, List<MemberId> excluded, long start) {
         return Mono.defer(() -> {
             MemberId owner;
             BucketMessage message;
@@ -135,17 +147,25 @@ final class BucketRouter implements BucketStore {
                 message = new BucketMessage(BucketMessage.RUN, withAvoided(excluded), List.of(command));
                 owner = owner(command.key(), message.excluded());
                 boolean isOwn = owner.equals(node.id());
-                if (attempts == 0 || (isOwn && (settled.isDone() || table.contains(command.key(), node.now())))) {
-                    return Mono.just(table.apply(service.name(), operation, command, node.now()));
+                if (isOwn && (settled.isDone() || table.contains(command.key(), node.now()))) {
+                    return runHere(command);
                 } else if (isOwn || (isLeaving && !settled.isDone())) {
-                    return await(settled).then(run(command, excluded, attempts));
+                    return await(settled).then(run(command, excluded, start));
                 }
             }
             return send(owner, message, TIMEOUT)
                     .onErrorResume(
                             error -> !(error instanceof RemoteFailureException),
-                            error -> run(command, excluded, avoid(owner, error) ? attempts - 1 : 0));
+                            error -> avoid(owner, error) && node.now() - start < RETRY_NANOS
+                                    ? run(command, excluded, start)
+                                    : runHere(command));
         });
+    }
+
+    private Mono<byte[]> runHere(Item command) {
+        synchronized (table) {
+            return Mono.just(table.apply(service.name(), operation, command, node.now()));
+        }
     }
 
     /** Merges the buckets that this member owns, and sends the others to their owners. */
@@ -189,7 +209,7 @@ final class BucketRouter implements BucketStore {
     private void rebalance() {
         responders = service.responders();
         boolean isCandidate = !isLeaving && isResponder(node.id());
-        avoided = Stream.concat(unresponsive.stream(), Stream.of(node.id()).filter(self -> !isCandidate))
+        avoided = Stream.concat(unresponsive.stream(), Stream.of(node.id()).filter(self -> isLeaving))
                 .toList();
         List<Item> foreign =
                 table.take(service.name(), key -> !owner(key, avoided).equals(node.id()), node.now());
@@ -199,11 +219,12 @@ final class BucketRouter implements BucketStore {
                 .subscribeOn(node.threads()); // outside the lock
         handedOver = start(Mono.when(await(handedOver), foreign.isEmpty() ? Mono.empty() : transfers));
         BucketMessage sync = new BucketMessage(BucketMessage.SYNC, List.of(), List.of());
-        settled = !isCandidate
+        // This member asks itself too: a bucket that it sends to a leaving member comes back.
+        settled = !isCandidate || responders.size() == 1
                 ? handedOver
                 : start(Flux.fromIterable(responders)
                         .map(Member::id)
-                        .filter(peer -> !peer.equals(node.id()) && !unresponsive.contains(peer))
+                        .filter(peer -> !unresponsive.contains(peer))
                         .flatMap(peer -> send(peer, sync, SYNC_TIMEOUT).onErrorComplete(), Integer.MAX_VALUE)
                         .then());
     }

@@ -31,9 +31,8 @@ public record BucketNodeAdapter(NodeComponents node, Mono<Void> synced) implemen
     }
 
     @Override
-    public boolean isSyncedWithPeers() {
-        return node.views().initialSync().isReady()
-                && node.views().members().members().size() > 1;
+    public boolean hasPeers() {
+        return node.views().members().members().size() > 1;
     }
 
     @Override

@@ -312,8 +312,7 @@ public final class RestartableGrapevine implements Grapevine {
 
     @Override
     public BucketStore bucketStore(String name, BucketStore.Operation operation) {
-        NodeScoped<BucketStore> store = new NodeScoped<>(() -> node, now -> now.bucketStore(name, operation));
-        return (key, command) -> store.get().execute(key, command);
+        return new RestartableBucketStore(new NodeScoped<>(() -> node, now -> now.bucketStore(name, operation)));
     }
 
     @Override

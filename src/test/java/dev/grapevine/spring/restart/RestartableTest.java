@@ -8,6 +8,8 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.lease.Leases;
+import dev.grapevine.limit.BucketStore;
+import dev.grapevine.limit.RateLimiter;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.queue.PreparedJob;
 import dev.grapevine.queue.QueueAdmin;
@@ -52,6 +54,8 @@ class RestartableTest {
             Map.entry(Service.class, RestartableService.class),
             Map.entry(WorkQueue.class, RestartableQueue.class),
             Map.entry(QueueAdmin.class, RestartableQueueAdmin.class),
+            Map.entry(RateLimiter.class, RestartableLimiter.class),
+            Map.entry(BucketStore.class, RestartableBucketStore.class),
             Map.entry(Leases.class, RestartableLeases.class),
             Map.entry(ReplicatedMap.class, RestartableMap.class),
             Map.entry(ReplicatedSet.class, RestartableType.OfSet.class),

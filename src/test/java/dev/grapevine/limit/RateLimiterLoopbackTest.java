@@ -1,0 +1,91 @@
+package dev.grapevine.limit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Await;
+import dev.grapevine.TestScale;
+import dev.grapevine.limit.RateLimiter.Verdict;
+import dev.grapevine.test.LoopbackCluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Flux;
+import reactor.core.scheduler.Schedulers;
+import reactor.test.StepVerifier;
+
+@NullMarked
+@Tag("real-time")
+class RateLimiterLoopbackTest {
+
+    private final LoopbackCluster cluster = LoopbackCluster.start(3);
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    private List<RateLimiter> open(int permits) {
+        return IntStream.range(0, 3)
+                .mapToObj(member -> cluster.node(member).rateLimiter("api", RateLimit.of(permits, Duration.ofDays(1))))
+                .toList();
+    }
+
+    private static void assertGranted(Flux<Verdict> verdicts, long expected) {
+        StepVerifier.create(verdicts.filter(Verdict::isGranted).count())
+                .expectNext(expected)
+                .expectComplete()
+                .verify(Await.PATIENCE.multipliedBy(3));
+    }
+
+    @Test
+    void exactly100Of600SimultaneousCallsPass() {
+        List<RateLimiter> limiters = open(100);
+
+        assertGranted(
+                Flux.range(0, 600)
+                        .flatMap(
+                                call -> limiters.get(call % 3).tryAcquire("ann").subscribeOn(Schedulers.parallel()),
+                                600),
+                100);
+    }
+
+    @Test
+    @Tag("ci")
+    void stoppedMembersHandOverAllBuckets() {
+        List<RateLimiter> limiters = open(1);
+        int keys = TestScale.size(20_000, 200_000);
+        Flux<Verdict> round = Flux.range(0, keys).flatMap(key -> limiters.get(2).tryAcquire("key" + key));
+        assertGranted(round, keys);
+
+        cluster.node(0).close();
+        cluster.node(1).close();
+
+        assertGranted(round, 0);
+    }
+
+    @Test
+    @Tag("full")
+    void aMillionKeysNeitherFreeALimitedClientNorEnterTheState() {
+        List<RateLimiter> limiters = open(1);
+        assertGranted(limiters.get(0).tryAcquire("ann").repeat(1), 1);
+
+        assertGranted(
+                Flux.range(0, 1_000_000).flatMap(key -> limiters.get(key % 3).tryAcquire("key" + key)), 1_000_000);
+
+        assertGranted(limiters.get(1).tryAcquire("ann").flux(), 0);
+        assertGranted(limiters.get(1).tryAcquire("key0").flux(), 1);
+        assertThat(cluster.node(0).storeStats()).isEmpty();
+    }
+
+    @Test
+    void aKeyMayBeLargerThanAMessage() {
+        List<RateLimiter> limiters = open(1);
+        String key = "k".repeat(20_000_000);
+
+        assertGranted(Flux.fromIterable(limiters).concatMap(limiter -> limiter.tryAcquire(key)), 1);
+    }
+}

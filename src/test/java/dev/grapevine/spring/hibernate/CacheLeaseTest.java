@@ -1,0 +1,169 @@
+package dev.grapevine.spring.hibernate;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.LogLines;
+import dev.grapevine.cache.SharedCaches;
+import dev.grapevine.simulation.SimulatedCluster;
+import dev.grapevine.simulation.SimulatedClusterBuilder;
+import dev.grapevine.spring.support.ManagedNode;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** When a member may use its cache, in virtual time. */
+@NullMarked
+@Tag("ci")
+class CacheLeaseTest {
+
+    private static final Duration LENGTH = ofMillis(250);
+    private static final int PRODUCTS = "products".hashCode();
+    private static final int RATES = "rates".hashCode();
+
+    private final Map<Integer, CacheLease> leases = new HashMap<>();
+    private final Map<Integer, ChangeTracker> trackers = new HashMap<>();
+    private SimulatedCluster cluster;
+    private boolean checksMembers = true;
+
+    private void start(SimulatedClusterBuilder builder) {
+        cluster = builder.start();
+        cluster.awaitMembership(ofSeconds(20));
+        cluster.advance(ofSeconds(6));
+    }
+
+    private void open(int member, String... roles) {
+        SharedCaches caches = new SharedCaches(cluster.node(member), cluster.scheduler(member));
+        CacheLease lease = new CacheLease(
+                new ManagedNode(cluster.node(member)), caches, LENGTH, checksMembers, false, () -> cluster.time()
+                        .toNanos());
+        List.of(roles).forEach(lease::add);
+        trackers.put(member, new ChangeTracker(caches, Duration.ZERO));
+        cluster.await(lease.serve(), ofSeconds(1));
+        leases.put(member, lease);
+    }
+
+    private void startThree(SimulatedClusterBuilder builder) {
+        start(builder.members(3));
+        for (int member = 0; member < 3; member++) {
+            open(member, "products");
+        }
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(1))).isTrue();
+    }
+
+    /** Reads steadily, and returns whether the last read could use the cache. */
+    private boolean coversAfter(int member, int role, Duration duration) {
+        for (long step = 0; step < duration.toMillis() / 50; step++) {
+            leases.get(member).covers(role);
+            cluster.advance(ofMillis(50));
+        }
+        return leases.get(member).covers(role);
+    }
+
+    @Test
+    void aMemberThatWakesFromAPauseAppliesTheEvictionsBeforeItUsesTheCache() {
+        startThree(SimulatedCluster.builder());
+        int slot = ChangeTracker.slot(PRODUCTS, 1L);
+        long loaded = trackers.get(0).now();
+        cluster.stall(0, ofSeconds(1));
+        trackers.get(1).publish(List.of(slot), List.of());
+        cluster.advance(LENGTH);
+
+        assertThat(trackers.get(0).lastChange(slot)).isLessThan(loaded);
+        assertThat(leases.get(0).covers(PRODUCTS)).isFalse();
+        assertThat(cluster.runUntil(() -> leases.get(0).covers(PRODUCTS), ofSeconds(2)))
+                .isTrue();
+        assertThat(trackers.get(0).lastChange(slot)).isGreaterThan(loaded);
+    }
+
+    @Test
+    void aMinorityBypassesTheCacheUntilThePartitionHeals() {
+        start(SimulatedCluster.builder().members(5).expectedMembers(5));
+        for (int member = 0; member < 5; member++) {
+            open(member, "products");
+        }
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(1))).isTrue();
+        cluster.partition(Set.of(0, 1), Set.of(2, 3, 4));
+
+        assertThat(coversAfter(0, PRODUCTS, LENGTH)).isFalse();
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(40))).isFalse();
+        assertThat(coversAfter(2, PRODUCTS, ofSeconds(1))).isTrue();
+        cluster.heal();
+        cluster.awaitMembership(ofSeconds(60));
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(3))).isTrue();
+    }
+
+    @Test
+    void anIsolatedMemberBypassesTheCacheWithoutExpectedMembers() {
+        startThree(SimulatedCluster.builder());
+        cluster.partition(Set.of(0), Set.of(1, 2));
+
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(40))).isFalse();
+    }
+
+    @Test
+    void theLastMemberKeepsCachingWhenTheOthersHaveLeft() {
+        startThree(SimulatedCluster.builder());
+        cluster.stop(1);
+        cluster.stop(2);
+
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(2))).isTrue();
+    }
+
+    @Test
+    void aMemberThatHasLeftBypassesTheCache() {
+        startThree(SimulatedCluster.builder());
+
+        cluster.await(cluster.node(0).leave(), ofMillis(100));
+
+        assertThat(leases.get(0).covers(PRODUCTS)).isFalse();
+    }
+
+    @Test
+    void aRoleIsCachedOnlyWhenTheMembersThatDoNotCacheItHaveGone() {
+        start(SimulatedCluster.builder().members(2));
+        open(0, "products", "rates");
+        open(1, "products");
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(1))).isTrue();
+        assertThat(coversAfter(0, RATES, ofSeconds(1))).isFalse();
+
+        cluster.stop(1);
+
+        assertThat(coversAfter(0, RATES, ofSeconds(20)))
+                .as("while it may serve its last requests")
+                .isFalse();
+        assertThat(coversAfter(0, RATES, ofSeconds(11))).isTrue();
+    }
+
+    @Test
+    void aMemberWithoutTheCacheCausesABypassAndOneWarning() {
+        start(SimulatedCluster.builder().members(2));
+        open(0, "products");
+
+        List<String> warnings =
+                LogLines.of(CacheLease.class.getName(), () -> assertThat(coversAfter(0, PRODUCTS, ofSeconds(30)))
+                        .isFalse());
+
+        assertThat(warnings)
+                .singleElement()
+                .asString()
+                .contains(cluster.node(1).self().name(), "check-members=false");
+        open(1, "products");
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(1))).isTrue();
+    }
+
+    @Test
+    void membersOfAnotherApplicationAreIgnoredWithoutTheCheck() {
+        checksMembers = false;
+        start(SimulatedCluster.builder().members(2));
+        open(0, "products");
+
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(1))).isTrue();
+    }
+}

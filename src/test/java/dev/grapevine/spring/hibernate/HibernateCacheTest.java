@@ -1,0 +1,342 @@
+package dev.grapevine.spring.hibernate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Await;
+import dev.grapevine.Grapevine;
+import dev.grapevine.cache.SharedCaches;
+import dev.grapevine.spring.hibernate.Catalog.Product;
+import dev.grapevine.spring.hibernate.Catalog.Rate;
+import dev.grapevine.spring.hibernate.Catalog.Review;
+import dev.grapevine.spring.support.ManagedNode;
+import dev.grapevine.test.LoopbackCluster;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.LongStream;
+import org.hibernate.Session;
+import org.hibernate.SessionFactory;
+import org.hibernate.cfg.Configuration;
+import org.hibernate.engine.spi.SharedSessionContractImplementor;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import reactor.core.scheduler.Schedulers;
+
+/** Three session factories on one database. */
+@NullMarked
+@Tag("ci")
+@Tag("real-time")
+class HibernateCacheTest {
+
+    private static final Duration WAIT = Duration.ofMillis(250);
+    private static final Function<Session, Object> PRICE = session -> session.find(Product.class, 1L).price;
+    private static final Function<Session, Object> TAGS = session -> Set.copyOf(session.find(Product.class, 1L).tags);
+    private static final Function<Session, Object> RATE = session -> session.find(Rate.class, Rate.ID).price;
+    private static final Function<Session, Object> PRICES = session ->
+            session.createSelectionQuery("from Product order by id", Product.class).setCacheable(true).list().stream()
+                    .map(product -> product.price)
+                    .toList();
+
+    private static final List<SessionFactory> FACTORIES = new ArrayList<>();
+    private static LoopbackCluster cluster;
+    private static SessionFactory writer;
+    private static SessionFactory reader;
+
+    @BeforeAll
+    static void start() {
+        cluster = LoopbackCluster.start(3);
+        for (int member = 0; member < 3; member++) {
+            FACTORIES.add(open(cluster.node(member), member == 0 ? "create" : "none"));
+        }
+        writer = FACTORIES.get(0);
+        reader = FACTORIES.get(1);
+    }
+
+    private static SessionFactory open(Grapevine node, String schema) {
+        SharedCaches caches = new SharedCaches(node, Schedulers.boundedElastic());
+        CacheLease lease = new CacheLease(new ManagedNode(node), caches, WAIT, true, false, System::nanoTime);
+        var small = new GrapevineHibernateProperties.Region(100L, null);
+        var properties =
+                new GrapevineHibernateProperties(true, 10_000, Duration.ofHours(1), true, Map.of("products", small));
+        Configuration configuration = new Configuration()
+                .addAnnotatedClasses(Product.class, Rate.class, Review.class)
+                .setProperty("hibernate.connection.url", "jdbc:h2:mem:HibernateCacheTest")
+                .setProperty("hibernate.hbm2ddl.auto", schema)
+                .setProperty("hibernate.generate_statistics", true)
+                .setProperty("hibernate.cache.use_query_cache", true);
+        HibernateCache cache = new HibernateCache(new ChangeTracker(caches, WAIT), lease, properties, System::nanoTime);
+        configuration.getProperties().put("hibernate.cache.region.factory_class", new GrapevineRegionFactory(cache));
+        SessionFactory factory = configuration.buildSessionFactory();
+        lease.serve().block();
+        return factory;
+    }
+
+    @AfterAll
+    static void stop() {
+        FACTORIES.forEach(SessionFactory::close);
+        cluster.close();
+    }
+
+    @BeforeEach
+    void fill() {
+        writer.inTransaction(session -> {
+            List.of("Product", "Rate", "Review").forEach(entity -> session.createMutationQuery("delete " + entity)
+                    .executeUpdate());
+            session.persist(new Product(1, 10));
+            session.persist(new Rate());
+        });
+    }
+
+    private static boolean isCached(SessionFactory factory, Function<Session, Object> read) {
+        long statements = factory.getStatistics().getPrepareStatementCount();
+        factory.fromTransaction(read);
+        return factory.getStatistics().getPrepareStatementCount() == statements;
+    }
+
+    private static void cacheEverywhere(Function<Session, Object> read) {
+        FACTORIES.forEach(factory -> Await.until("a read without a statement", () -> isCached(factory, read)));
+    }
+
+    private static void assertEverywhere(Function<Session, Object> read, Object expected) {
+        for (int member = 2; member >= 0; member--) {
+            assertThat(FACTORIES.get(member).fromTransaction(read))
+                    .as("member %d", member)
+                    .isEqualTo(expected);
+        }
+    }
+
+    private static void assertChanges(Function<Session, Object> read, Consumer<Session> write, Object expected) {
+        cacheEverywhere(read);
+        writer.inTransaction(write);
+        assertEverywhere(read, expected);
+    }
+
+    private static Function<Session, Object> idOf(String code) {
+        return session ->
+                session.bySimpleNaturalId(Product.class).loadOptional(code).map(product -> product.id);
+    }
+
+    @Test
+    void everyCommitIsReadOnEveryMemberAtOnce() {
+        for (int round = 1; round <= 200; round++) {
+            int price = round;
+            assertChanges(PRICE, session -> session.find(Product.class, 1L).price = price, price);
+        }
+    }
+
+    @Test
+    void theWriterKeepsTheCommittedState() {
+        Await.until("a hit after an update", () -> {
+            writer.inTransaction(session -> session.find(Product.class, 1L).price++);
+            return isCached(writer, PRICE);
+        });
+    }
+
+    @Test
+    void aChangeLeavesOtherEntitiesCached() {
+        writer.inTransaction(session -> session.persist(new Product(2, 20)));
+
+        Await.until("a hit after another entity's update", () -> {
+            reader.fromTransaction(PRICE);
+            writer.inTransaction(session -> session.find(Product.class, 2L).price++);
+            return isCached(reader, PRICE);
+        });
+    }
+
+    @Test
+    void aNonstrictEntityWithACompositeIdIsInvalidated() {
+        assertChanges(RATE, session -> session.find(Rate.class, Rate.ID).price = 7, 7);
+    }
+
+    @Test
+    void aCollectionIsInvalidated() {
+        assertChanges(TAGS, session -> session.find(Product.class, 1L).tags.add("new"), Set.of("new"));
+        assertChanges(TAGS, session -> session.find(Product.class, 1L).tags.clear(), Set.of());
+    }
+
+    @Test
+    void aNaturalIdFollowsItsEntity() {
+        assertChanges(idOf("p1"), session -> session.find(Product.class, 1L).code = "tea", Optional.empty());
+        Product successor = new Product(2, 20);
+        successor.code = "tea";
+        assertChanges(
+                idOf("tea"),
+                session -> {
+                    session.remove(session.find(Product.class, 1L));
+                    session.flush();
+                    session.persist(successor);
+                },
+                Optional.of(2L));
+    }
+
+    @Test
+    void aQuerySeesInsertsUpdatesAndDeletes() {
+        assertChanges(PRICES, session -> session.persist(new Product(2, 20)), List.of(10, 20));
+        assertChanges(PRICES, session -> session.find(Product.class, 2L).price = 21, List.of(10, 21));
+        assertChanges(PRICES, session -> session.remove(session.find(Product.class, 1L)), List.of(21));
+    }
+
+    @Test
+    void bulkAndNativeUpdatesInvalidateTheirEntities() {
+        assertChanges(
+                PRICE,
+                session -> session.createMutationQuery("update Product set price = 11")
+                        .executeUpdate(),
+                11);
+        assertChanges(
+                PRICE,
+                session -> session.createNativeMutationQuery("update product set price = 12")
+                        .executeUpdate(),
+                12);
+    }
+
+    @Test
+    void aBulkUpdateOverridesAnEarlierUpdateOfItsTransaction() {
+        assertChanges(
+                PRICE,
+                session -> {
+                    session.find(Product.class, 1L).price = 11;
+                    session.createMutationQuery("update Product set price = 12").executeUpdate();
+                    session.clear();
+                    assertThat(PRICE.apply(session)).isEqualTo(12);
+                },
+                12);
+    }
+
+    @Test
+    void aStatelessSessionInvalidatesWithAndWithoutATransaction() {
+        cacheEverywhere(PRICE);
+        writer.inStatelessTransaction(session -> session.update(new Product(1, 11)));
+        assertEverywhere(PRICE, 11);
+
+        cacheEverywhere(PRICE);
+        writer.inStatelessSession(session -> {
+            session.doWork(connection -> connection.setAutoCommit(true));
+            session.update(new Product(1, 12));
+            assertEverywhere(PRICE, 12);
+            session.doWork(connection -> connection.setAutoCommit(false));
+        });
+    }
+
+    @Test
+    void anEvictionAfterAChangeInJdbcReachesEveryMember() {
+        cacheEverywhere(PRICE);
+        writer.inTransaction(session ->
+                session.doWork(connection -> connection.createStatement().execute("update product set price = 11")));
+
+        writer.getCache().evict(Product.class, 1L);
+
+        assertEverywhere(PRICE, 11);
+    }
+
+    @Test
+    void aLoadThatBeganBeforeACommitIsNotCached() {
+        cacheEverywhere(RATE);
+        reader.getCache().evictAll();
+
+        reader.inTransaction(session -> {
+            session.doWork(connection -> connection.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE));
+            session.createNativeQuery("select count(*) from product", Long.class)
+                    .getSingleResult();
+            writer.inTransaction(other -> other.find(Product.class, 1L).price = 11);
+            assertThat(PRICE.apply(session)).as("the snapshot").isEqualTo(10);
+            assertThat(PRICES.apply(session)).isEqualTo(List.of(10));
+            session.doWork(connection -> connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED));
+        });
+
+        assertEverywhere(PRICES, List.of(11));
+        assertEverywhere(PRICE, 11);
+    }
+
+    @Test
+    void theEarlierOfTwoOverlappingWritersDoesNotKeepItsValue() {
+        cacheEverywhere(PRICE);
+
+        writer.inTransaction(session -> {
+            // Runs after the database's commit, and before the cache is updated.
+            session.unwrap(SharedSessionContractImplementor.class)
+                    .getTransactionCompletionCallbacks()
+                    .registerCallback(
+                            (success, any) -> reader.inTransaction(other -> other.find(Product.class, 1L).price = 12));
+            session.find(Product.class, 1L).price = 11;
+        });
+
+        assertEverywhere(PRICE, 12);
+    }
+
+    @Test
+    void uncommittedStateIsNeverReadAndARollbackLeavesNothingBehind() {
+        cacheEverywhere(PRICES);
+        Review review = new Review();
+        Function<Session, Object> state = session -> List.of(
+                PRICE.apply(session),
+                PRICES.apply(session),
+                TAGS.apply(session),
+                idOf("p2").apply(session),
+                session.find(Product.class, 2L) != null,
+                session.find(Review.class, review.id) != null);
+        List<Object> before = List.of(10, List.of(10), Set.of(), Optional.empty(), false, false);
+
+        try (Session session = writer.openSession()) {
+            session.beginTransaction();
+            session.persist(review);
+            session.persist(new Product(2, 20));
+            session.find(Product.class, 1L).price = 11;
+            session.find(Product.class, 1L).tags.add("new");
+            session.flush();
+            session.clear();
+            assertThat(state.apply(session))
+                    .isEqualTo(List.of(11, List.of(11, 20), Set.of("new"), Optional.of(2L), true, true));
+            assertEverywhere(state, before);
+            session.getTransaction().rollback();
+        }
+
+        assertEverywhere(state, before);
+    }
+
+    @Test
+    void aRollbackDiscardsWhatWasLoadedAfterAChangeInJdbc() {
+        cacheEverywhere(RATE);
+        writer.getCache().evictAll();
+
+        try (Session session = writer.openSession()) {
+            session.beginTransaction();
+            session.doWork(connection -> connection.createStatement().execute("update product set price = 11"));
+            assertThat(PRICE.apply(session)).isEqualTo(11);
+            session.getTransaction().rollback();
+        }
+
+        assertEverywhere(PRICE, 10);
+    }
+
+    @Test
+    void aTransactionBeyondTheSlotLimitInvalidatesItsRolesAndTheRegionStaysBounded() {
+        int last = 2 * CacheTransaction.MAX_SLOTS;
+        writer.inTransaction(session -> {
+            for (int id = 2; id <= last; id++) {
+                session.persist(new Product(id, 10));
+            }
+        });
+        assertThat(LongStream.rangeClosed(1, last)
+                        .filter(id -> writer.getCache().contains(Product.class, id))
+                        .count())
+                .isLessThanOrEqualTo(100);
+
+        assertChanges(
+                session -> session.find(Product.class, (long) last).price,
+                session -> session.createSelectionQuery("from Product order by id", Product.class)
+                        .list()
+                        .forEach(product -> product.price = 11),
+                11);
+    }
+}
