@@ -3,6 +3,7 @@ package dev.grapevine.samples.shop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.grapevine.samples.shop.AccountController.Account;
 import dev.grapevine.samples.shop.ShopCluster.Ports;
 import java.io.File;
 import java.io.IOException;
@@ -35,6 +36,9 @@ import org.openqa.selenium.chrome.ChromeOptions;
 import org.openqa.selenium.logging.LogEntry;
 import org.openqa.selenium.logging.LogType;
 import org.openqa.selenium.support.ui.WebDriverWait;
+import org.springframework.test.web.reactive.server.EntityExchangeResult;
+import org.springframework.test.web.reactive.server.WebTestClient;
+import org.springframework.web.reactive.function.BodyInserters;
 
 /** Three instances as processes, and the page of the first. Skipped where there is no Chromium. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -172,12 +176,48 @@ class ShopPageTest {
 
     @Test
     @Order(5)
+    void aSuccessfulLoginResetsTheLimit() {
+        for (int round = 0; round < 2; round++) {
+            for (int attempt = 0; attempt < 4; attempt++) {
+                postLogin(attempt % 3, "ann", "wrong").expectStatus().isUnauthorized();
+            }
+            postLogin(round, "Ann", "grapes").expectStatus().isOk();
+        }
+    }
+
+    @Test
+    @Order(6)
+    void allInstancesRefuseTheSixthAttemptForANameInAnySpelling() {
+        List<String> spellings = List.of("bob", "Bob", "BOB");
+        for (int attempt = 0; attempt < 5; attempt++) {
+            postLogin(attempt % 3, spellings.get(attempt % 3), "wrong")
+                    .expectStatus()
+                    .isUnauthorized();
+        }
+
+        for (int instance = 0; instance < 3; instance++) {
+            postLogin(instance, "bob", "wrong")
+                    .expectStatus()
+                    .isEqualTo(429)
+                    .expectHeader()
+                    .value("Retry-After", seconds -> assertThat(Integer.parseInt(seconds))
+                            .isBetween(1, 12));
+        }
+        logIn("bob", "wrong");
+        await("the time to wait", () -> texts("#login output")
+                .get(0)
+                .matches("The request failed \\(too many attempts, try again in \\d+ s\\)\\."));
+        postLogin(0, "ann", "grapes").expectStatus().isOk();
+    }
+
+    @Test
+    @Order(7)
     void aLoginAndACartOfOneInstanceAreShownByAnother() throws IOException {
         browser.get(cluster.url(2));
-        logIn("wrong");
+        logIn("ann", "wrong");
         await("the refusal", () -> texts("#login output")
                 .equals(List.of("The request failed (wrong user or password).")));
-        logIn("grapes");
+        logIn("ann", "grapes");
         awaitCart("empty");
         addApples("1 × Apples");
 
@@ -188,7 +228,7 @@ class ShopPageTest {
     }
 
     @Test
-    @Order(6)
+    @Order(8)
     void thePageFitsATelephoneAndSaysWhoDoesNotAnswer() throws IOException {
         for (int width : List.of(1400, 700, 390, 320)) {
             resize(width, 1200);
@@ -210,7 +250,7 @@ class ShopPageTest {
     }
 
     @Test
-    @Order(7)
+    @Order(9)
     void theLoginAndTheCartSurviveTheKillOfTheirInstanceUntilTheLogout() {
         browser.get(cluster.url(1));
         awaitCart("1 × Apples");
@@ -222,13 +262,34 @@ class ShopPageTest {
         await("the login form", () -> browser.findElement(By.id("login")).isDisplayed());
 
         browser.get(cluster.url(1));
-        logIn("grapes");
+        logIn("ann", "grapes");
         awaitCart("empty");
     }
 
-    private static void logIn(String password) {
+    /** Logs in with a new session, outside the browser. */
+    private static WebTestClient.ResponseSpec postLogin(int instance, String user, String password) {
+        WebTestClient client = WebTestClient.bindToServer()
+                .baseUrl(cluster.url(instance))
+                .responseTimeout(SOON)
+                .build();
+        EntityExchangeResult<Account> account = client.get()
+                .uri("/api/account")
+                .exchange()
+                .expectBody(Account.class)
+                .returnResult();
+        return client.post()
+                .uri("/login")
+                .cookie(
+                        "SESSION",
+                        account.getResponseCookies().getFirst("SESSION").getValue())
+                .header("X-CSRF-TOKEN", account.getResponseBody().csrfToken())
+                .body(BodyInserters.fromFormData("username", user).with("password", password))
+                .exchange();
+    }
+
+    private static void logIn(String user, String password) {
         await("the login form", () -> browser.findElement(By.id("login")).isDisplayed());
-        Map.of("username", "ann", "password", password).forEach((name, text) -> {
+        Map.of("username", user, "password", password).forEach((name, text) -> {
             browser.findElement(By.name(name)).clear();
             browser.findElement(By.name(name)).sendKeys(text);
         });
