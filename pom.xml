@@ -1532,6 +1532,7 @@
         <jnats.version>2.26.4</jnats.version>
         <pekko.version>1.4.0</pekko.version>
         <redisson.version>4.8.0</redisson.version>
+        <redisson-hibernate.version>4.2.0</redisson-hibernate.version>
         <scalecube.version>2.7.10</scalecube.version>
       </properties>
       <dependencies>
@@ -1565,6 +1566,18 @@
           <groupId>org.redisson</groupId>
           <artifactId>redisson</artifactId>
           <version>${redisson.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.redisson</groupId>
+          <artifactId>redisson-hibernate-7</artifactId>
+          <version>${redisson-hibernate.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.bucket4j</groupId>
+          <artifactId>bucket4j_jdk17-lettuce</artifactId>
+          <version>${bucket4j.version}</version>
           <scope>test</scope>
         </dependency>
         <dependency>

@@ -68,10 +68,15 @@ final class Host implements AutoCloseable {
 
     /** Gives a command and waits for the answer. */
     String ask(String command) throws IOException {
+        tell(command);
+        return answer();
+    }
+
+    /** Gives a command without waiting, so that several processes can work at once. */
+    void tell(String command) throws IOException {
         Writer commands = process.outputWriter(StandardCharsets.UTF_8);
         commands.write(command + "\n");
         commands.flush();
-        return answer();
     }
 
     /** Waits for the next answer; the first one comes when the members have found each other. */
