@@ -351,7 +351,7 @@ class AllPropertiesTest {
         Map<String, Object> all = new HashMap<>();
         for (JsonNode property : PROPERTIES) {
             String key = keys(property).get(0);
-            all.put(key, key.endsWith(".key") ? "text" : written.apply(sample(property)));
+            all.put(key, key.startsWith("grapevine.metadata.") ? "text" : written.apply(sample(property)));
         }
         return all;
     }
@@ -369,9 +369,9 @@ class AllPropertiesTest {
         return property.path("defaultValue").isValueNode() && !type.contains("List<")
                 ? property.get("defaultValue").asString()
                 : switch (type.substring(type.lastIndexOf('.') + 1)) {
-                    case "Integer" -> "3";
+                    case "Integer", "Long>" -> "3";
                     case "Boolean" -> "true";
-                    case "Duration" -> "1s";
+                    case "Duration", "Duration>" -> "1s";
                     case "DataSize" -> "8MB";
                     case "Tls$Mode" -> "optional";
                     default -> "/a,/b";

@@ -94,6 +94,8 @@ class CompositeObserverTest {
         observer.framesDropped(DropReason.NO_LINK, Lane.DATA, 1);
         observer.outboxChanged(Lane.DATA, 1);
         observer.backlogChanged(1, 164);
+        observer.permitsRequested("logins", true);
+        observer.bucketEvicted();
         observer.requestEnded("prices", CallOutcome.SUCCESS, 1);
         observer.jobEnded("mails", CallOutcome.SUCCESS, 1);
         observer.jobRetried("mails");

@@ -3,7 +3,6 @@ package dev.grapevine.spring.hibernate;
 import dev.grapevine.internal.Arguments;
 import java.time.Duration;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
@@ -15,7 +14,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param timeToLive How long an entry is kept, which bounds the effect of changes that bypass Hibernate.
  * @param checkMembers Whether to cache only what every member caches. Turn it off if the cluster has members of another
  *     application that never change the cached data.
- * @param regions Settings of single regions, by name.
+ * @param regionMaxEntries Maximum number of entries of single regions, by name.
+ * @param regionTimeToLive Time to live in single regions, by name.
  */
 @ConfigurationProperties("grapevine.hibernate")
 record GrapevineHibernateProperties(
@@ -23,26 +23,15 @@ record GrapevineHibernateProperties(
         @DefaultValue("10000") long maxEntries,
         @DefaultValue("1h") Duration timeToLive,
         @DefaultValue("true") boolean checkMembers,
-        @DefaultValue Map<String, Region> regions) {
+        @DefaultValue Map<String, Long> regionMaxEntries,
+        @DefaultValue Map<String, Duration> regionTimeToLive) {
 
     GrapevineHibernateProperties {
-        Region unused = new Region(maxEntries, timeToLive); // validates them
-    }
-
-    /**
-     * The settings of a region that differ from the defaults.
-     *
-     * @param maxEntries Maximum number of entries.
-     * @param timeToLive How long an entry is kept.
-     */
-    record Region(@Nullable Long maxEntries, @Nullable Duration timeToLive) {
-
-        Region {
-            Arguments.atLeast(0, maxEntries == null ? 0 : maxEntries, "max-entries");
-            Arguments.check(
-                    timeToLive == null || !timeToLive.isNegative(),
-                    "time-to-live must not be negative",
-                    "" + timeToLive);
-        }
+        Arguments.atLeast(0, maxEntries, "grapevine.hibernate.max-entries");
+        Arguments.positive(timeToLive, "grapevine.hibernate.time-to-live");
+        regionMaxEntries.forEach(
+                (name, max) -> Arguments.atLeast(0, max, "grapevine.hibernate.region-max-entries." + name));
+        regionTimeToLive.forEach(
+                (name, time) -> Arguments.positive(time, "grapevine.hibernate.region-time-to-live." + name));
     }
 }

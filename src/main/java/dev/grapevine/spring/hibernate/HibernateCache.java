@@ -2,7 +2,6 @@ package dev.grapevine.spring.hibernate;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
@@ -23,10 +22,9 @@ record HibernateCache(
     }
 
     Cache<Object, CacheEntry> newRegion(String name) {
-        var own = properties.regions().getOrDefault(name, new GrapevineHibernateProperties.Region(null, null));
         return Caffeine.newBuilder()
-                .maximumSize(Objects.requireNonNullElse(own.maxEntries(), properties.maxEntries()))
-                .expireAfterWrite(Objects.requireNonNullElse(own.timeToLive(), properties.timeToLive()))
+                .maximumSize(properties.regionMaxEntries().getOrDefault(name, properties.maxEntries()))
+                .expireAfterWrite(properties.regionTimeToLive().getOrDefault(name, properties.timeToLive()))
                 .ticker(nanos::getAsLong)
                 .executor(Runnable::run)
                 .build();

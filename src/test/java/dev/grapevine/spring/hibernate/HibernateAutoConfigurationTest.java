@@ -100,10 +100,10 @@ class HibernateAutoConfigurationTest {
 
     @Test
     void aNegativeSizeFailsTheStartAndNamesTheRegion() {
-        enabled.withPropertyValues("grapevine.hibernate.regions.products.max-entries=-1")
+        enabled.withPropertyValues("grapevine.hibernate.region-max-entries.com.example.Country=-1")
                 .run(context -> assertThat(context)
                         .getFailure()
-                        .hasStackTraceContaining("grapevine.hibernate.regions.products"));
+                        .hasStackTraceContaining("region-max-entries.com.example.Country must be at least 0"));
     }
 
     @Test

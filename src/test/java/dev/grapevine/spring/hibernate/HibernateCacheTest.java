@@ -65,9 +65,8 @@ class HibernateCacheTest {
     private static SessionFactory open(Grapevine node, String schema) {
         SharedCaches caches = new SharedCaches(node, Schedulers.boundedElastic());
         CacheLease lease = new CacheLease(new ManagedNode(node), caches, WAIT, true, false, System::nanoTime);
-        var small = new GrapevineHibernateProperties.Region(100L, null);
-        var properties =
-                new GrapevineHibernateProperties(true, 10_000, Duration.ofHours(1), true, Map.of("products", small));
+        var properties = new GrapevineHibernateProperties(
+                true, 10_000, Duration.ofHours(1), true, Map.of("products", 100L), Map.of());
         Configuration configuration = new Configuration()
                 .addAnnotatedClasses(Product.class, Rate.class, Review.class)
                 .setProperty("hibernate.connection.url", "jdbc:h2:mem:HibernateCacheTest")
