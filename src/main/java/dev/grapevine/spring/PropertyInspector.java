@@ -237,16 +237,24 @@ final class PropertyInspector {
             PropertyText.missingUnit(name, text(name)).ifPresent(warnings::add);
         } else if (type.equals(DataSize.class.getName())) {
             checkSize(name, text(name));
-        } else if (type.startsWith(Map.class.getName())) { // free text, which is never changed
+        } else if (type.startsWith(Map.class.getName())) {
             bind(name, Bindable.mapOf(String.class, String.class))
                     .orElse(Map.of())
-                    .forEach((key, value) -> {
-                        checkResolved(name + "." + key, value);
-                        if (value.matches("([\"'])[^\"']*\\1")) {
-                            warnings.add("The quotes are part of the value of " + name + "." + key
-                                    + ". Write it without them.");
-                        }
-                    });
+                    .forEach((key, value) -> checkMapValue(name + "." + key, value, type));
+        }
+    }
+
+    private void checkMapValue(String name, String value, String type) {
+        if (type.endsWith(String.class.getName() + ">")) { // free text, which is never changed
+            checkResolved(name, value);
+            if (value.matches("([\"'])[^\"']*\\1")) {
+                warnings.add("The quotes are part of the value of " + name + ". Write it without them.");
+            }
+        } else {
+            checkText(name, value);
+            if (type.endsWith(Duration.class.getName() + ">")) {
+                PropertyText.missingUnit(name, value).ifPresent(warnings::add);
+            }
         }
     }
 
