@@ -503,7 +503,7 @@
     <dependency>
       <groupId>com.bucket4j</groupId>
       <artifactId>bucket4j_jdk17-core</artifactId>
-      <version>${bucket4j.version}</version>
+      <version>8.19.0</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
@@ -1352,6 +1352,7 @@
       <properties>
         <spring-boot.version>4.2.0</spring-boot.version>
         <spring-cloud-bus.version>5.1.0</spring-cloud-bus.version>
+        <bucket4j.version>8.21.0</bucket4j.version>
       </properties>
     </profile>
     <profile>

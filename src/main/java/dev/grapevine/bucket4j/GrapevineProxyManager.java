@@ -9,7 +9,14 @@ import io.github.bucket4j.distributed.remote.AbstractBinaryTransaction;
 import io.github.bucket4j.distributed.remote.CommandResult;
 import io.github.bucket4j.distributed.remote.RemoteBucketState;
 import io.github.bucket4j.distributed.remote.Request;
-import io.github.bucket4j.distributed.serialization.InternalSerializationHelper;
+import io.github.bucket4j.distributed.serialization.DataOutputSerializationAdapter;
+import io.github.bucket4j.distributed.serialization.Scope;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -97,10 +104,35 @@ public final class GrapevineProxyManager extends AbstractProxyManager<String> {
 
     @Override
     protected <T> CompletableFuture<CommandResult<T>> executeAsync(String key, Request<T> request) {
-        return store.execute(key, InternalSerializationHelper.serializeRequest(request))
-                .<CommandResult<T>>map(reply ->
-                        InternalSerializationHelper.deserializeResult(reply, request.getBackwardCompatibilityVersion()))
+        return store.execute(key, encode(request))
+                .map(GrapevineProxyManager::<T>decode)
                 .toFuture();
+    }
+
+    /** Bucket4j's helper for this has different signatures in its minor versions. */
+    private static byte[] encode(Request<?> request) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try {
+            Request.SERIALIZATION_HANDLE.serialize(
+                    DataOutputSerializationAdapter.INSTANCE,
+                    new DataOutputStream(bytes),
+                    request,
+                    request.getBackwardCompatibilityVersion(),
+                    Scope.REQUEST);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteArray();
+    }
+
+    @SuppressWarnings("unchecked") // the reply belongs to the request
+    private static <T> CommandResult<T> decode(byte[] reply) {
+        try {
+            return (CommandResult<T>) CommandResult.SERIALIZATION_HANDLE.deserialize(
+                    DataOutputSerializationAdapter.INSTANCE, new DataInputStream(new ByteArrayInputStream(reply)));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     @Override

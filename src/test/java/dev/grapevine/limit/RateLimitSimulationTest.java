@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -140,6 +141,23 @@ class RateLimitSimulationTest {
 
             assertThat(scenario.totals().values()).containsOnly(PERMITS);
             assertThat(scenario.slowest).isLessThan(ofMillis(200));
+        });
+    }
+
+    @Test
+    void aJoiningMemberGrantsNothingToExhaustedKeysAndDropsTheBucketsFromBeforeItsStart() {
+        run(2, scenario -> {
+            scenario.totals();
+            scenario.cluster.onStart((index, node) -> {
+                Runnable callAll = () -> IntStream.range(0, KEYS).forEach(key -> scenario.call(index, "key" + key));
+                callAll.run(); // the new member is not bound yet, and grants one permit alone
+                node.joinState().take(1).subscribe(joining -> callAll.run());
+            });
+            scenario.cluster.grow(3);
+            scenario.cluster.advance(ofSeconds(3));
+            scenario.serving.add(0, 2);
+
+            assertThat(scenario.totals().values()).containsOnly(PERMITS + 1);
         });
     }
 

@@ -20,7 +20,8 @@ public interface BucketNode {
     /** Completes after the initial sync. */
     Mono<Void> synced();
 
-    boolean hasPeers();
+    /** Returns whether the node has peers, or is about to look for them. */
+    boolean expectsPeers();
 
     Mono<Void> delay(Duration duration);
 

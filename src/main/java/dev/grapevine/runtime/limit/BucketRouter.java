@@ -67,6 +67,9 @@ final class BucketRouter implements BucketStore {
     private List<Member> responders = List.of();
     private List<MemberId> avoided = List.of();
     private boolean isLeaving;
+    /** Whether its own buckets are the cluster's, unlike those that it made before it knew the others. */
+    private boolean isEstablished;
+
     private CompletableFuture<Void> handedOver = CompletableFuture.completedFuture(null);
     private CompletableFuture<Void> settled = handedOver;
 
@@ -99,14 +102,14 @@ final class BucketRouter implements BucketStore {
     public Mono<byte[]> execute(String key, byte[] command) {
         Item item = new Item(digest(key), 0, false, Bytes.wrap(command));
         Mono<byte[]> run = Mono.defer(() -> run(item, List.of(), node.now()));
-        return Mono.defer(
-                () -> !announced.isDone() && node.hasPeers() ? awaitOpening().then(run) : run);
+        return Mono.defer(() ->
+                !announced.isDone() && node.expectsPeers() ? awaitOpening().then(run) : run);
     }
 
-    /** Members that open a store together would each decide alone. A long initial sync delays only the first calls. */
+    /** Until it knows the others, a member would decide alone. A long initial sync delays only the first calls. */
     private synchronized Mono<Void> awaitOpening() {
         if (opening == null) {
-            opening = start(announced().or(node.delay(SYNC_TIMEOUT)));
+            opening = start(announced().or(node.delay(TIMEOUT.multipliedBy(2))));
         }
         return await(opening);
     }
@@ -147,7 +150,7 @@ final class BucketRouter implements BucketStore {
                 message = new BucketMessage(BucketMessage.RUN, withAvoided(excluded), List.of(command));
                 owner = owner(command.key(), message.excluded());
                 boolean isOwn = owner.equals(node.id());
-                if (isOwn && (settled.isDone() || table.contains(command.key(), node.now()))) {
+                if (isOwn && (settled.isDone() || (isEstablished && table.contains(command.key(), node.now())))) {
                     return runHere(command);
                 } else if (isOwn || (isLeaving && !settled.isDone())) {
                     return await(settled).then(run(command, excluded, start));
@@ -207,6 +210,7 @@ final class BucketRouter implements BucketStore {
     }
 
     private void rebalance() {
+        isEstablished |= settled.isDone() && responders.stream().map(Member::id).anyMatch(node.id()::equals);
         responders = service.responders();
         boolean isCandidate = !isLeaving && isResponder(node.id());
         avoided = Stream.concat(unresponsive.stream(), Stream.of(node.id()).filter(self -> isLeaving))

@@ -4,6 +4,8 @@ import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.observe.GrapevineTracing;
+import dev.grapevine.observe.NodeState;
+import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.request.RequestService;
 import dev.grapevine.runtime.limit.BucketNode;
 import java.time.Duration;
@@ -31,8 +33,14 @@ public record BucketNodeAdapter(NodeComponents node, Mono<Void> synced) implemen
     }
 
     @Override
-    public boolean hasPeers() {
-        return node.views().members().members().size() > 1;
+    public boolean expectsPeers() {
+        boolean isJoining = node.status().state() == NodeState.BOUND
+                || node.views()
+                        .joinState()
+                        .find()
+                        .filter(JoinState.JOINING::equals)
+                        .isPresent();
+        return isJoining || node.views().members().members().size() > 1;
     }
 
     @Override

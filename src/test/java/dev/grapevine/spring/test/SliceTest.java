@@ -9,6 +9,7 @@ import dev.grapevine.spring.web.BrowserStream;
 import dev.grapevine.spring.web.BrowserStreams;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Topic;
+import io.github.bucket4j.distributed.proxy.ProxyManager;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -31,7 +32,8 @@ import reactor.core.publisher.Flux;
 import reactor.test.StepVerifier;
 
 /** A test of a controller that streams a topic; TLS and seeds of production are of no concern to it. */
-@WebFluxTest(properties = {"grapevine.tls.bundle=nowhere", "grapevine.seeds=127.0.0.1:1"})
+@WebFluxTest(
+        properties = {"grapevine.tls.bundle=nowhere", "grapevine.seeds=127.0.0.1:1", "grapevine.bucket4j.enabled=true"})
 class SliceTest {
 
     record Price(String item, long cents) {}
@@ -65,6 +67,11 @@ class SliceTest {
                 .thenCancel()
                 .verify();
         assertThat(grapevine.members()).hasSize(1);
+    }
+
+    @Test
+    void aControllerHasBucket4jsProxyManager(@Autowired ProxyManager<String> buckets) {
+        assertThat(buckets.getProxyConfiguration("unused")).isEmpty();
     }
 
     @Test
