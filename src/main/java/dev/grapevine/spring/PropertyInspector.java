@@ -240,19 +240,19 @@ final class PropertyInspector {
         } else if (type.startsWith(Map.class.getName())) {
             bind(name, Bindable.mapOf(String.class, String.class))
                     .orElse(Map.of())
-                    .forEach((key, value) -> checkMapValue(name + "." + key, value, type));
+                    .forEach((key, value) -> checkMapValue(name + "." + key, value));
         }
     }
 
-    private void checkMapValue(String name, String value, String type) {
-        if (type.endsWith(String.class.getName() + ">")) { // free text, which is never changed
+    private void checkMapValue(String name, String value) {
+        if (name.startsWith("grapevine.metadata.")) { // free text, which is never changed
             checkResolved(name, value);
             if (value.matches("([\"'])[^\"']*\\1")) {
                 warnings.add("The quotes are part of the value of " + name + ". Write it without them.");
             }
         } else {
             checkText(name, value);
-            if (type.endsWith(Duration.class.getName() + ">")) {
+            if (name.contains("time-to-live.")) {
                 PropertyText.missingUnit(name, value).ifPresent(warnings::add);
             }
         }

@@ -371,10 +371,10 @@ class AllPropertiesTest {
                 : switch (type.substring(type.lastIndexOf('.') + 1)) {
                     case "Integer", "Long>" -> "3";
                     case "Boolean" -> "true";
-                    case "Duration", "Duration>" -> "1s";
+                    case "Duration" -> "1s";
                     case "DataSize" -> "8MB";
                     case "Tls$Mode" -> "optional";
-                    default -> "/a,/b";
+                    default -> type.contains("Map<") ? "1s" : "/a,/b";
                 };
     }
 

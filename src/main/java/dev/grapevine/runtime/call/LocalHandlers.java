@@ -34,6 +34,9 @@ import reactor.util.context.ContextView;
 /** The responders and workers of a node, and their running invocations. Thread-safe. */
 public final class LocalHandlers {
 
+    /** The key in a subscriber's context that marks a call which an integration needs until the node stops. */
+    public static final String NEEDED_UNTIL_STOP = "grapevine.needed-until-stop";
+
     /** The limit of threads that one handler can block, so that it does not starve the others. */
     private static final int MAX_THREADS = RequestService.DEFAULT_CONCURRENCY;
 
@@ -201,6 +204,7 @@ public final class LocalHandlers {
         if (lifecycle.hasReached(Phase.DRAINING)
                 && (gateway.isClosed()
                         || !(drainsSubscribers
+                                || subscriber.hasKey(NEEDED_UNTIL_STOP)
                                 || Invocation.current(subscriber) != null
                                 || invocations.keySet().stream().anyMatch(id -> id <= lastBeforeStop)))) {
             throw StoppedErrors.create();

@@ -48,6 +48,7 @@ final class CacheLease {
     private final ManagedNode managed;
     private final Grapevine node;
     private final SharedCaches caches;
+    private final ChangeTracker tracker;
     private final RequestService<String, String> service;
     private final Duration length;
     private final boolean checksRoles;
@@ -65,6 +66,7 @@ final class CacheLease {
     CacheLease(
             ManagedNode node,
             SharedCaches caches,
+            ChangeTracker tracker,
             Duration length,
             boolean checksRoles,
             boolean isSimulated,
@@ -72,6 +74,7 @@ final class CacheLease {
         this.managed = node;
         this.node = node.grapevine();
         this.caches = caches;
+        this.tracker = tracker;
         this.service = this.node.service("grapevine.hibernate", Codecs.utf8(), Codecs.utf8());
         this.length = length;
         this.checksRoles = checksRoles;
@@ -174,12 +177,14 @@ final class CacheLease {
     }
 
     private void granted(long start) {
-        peers.values().removeIf(peer -> !checksRoles || start - peer.seenAt > DEPARTURE_NANOS);
+        if (peers.values().removeIf(peer -> start - peer.seenAt > DEPARTURE_NANOS)) {
+            tracker.clear(); // its destroy methods may have committed after its node had stopped
+        }
         Set<Integer> unshared = new HashSet<>();
         String reason = null;
         for (Peer peer : peers.values()) {
             for (Map.Entry<Integer, String> role : roles.entrySet()) {
-                if (!peer.roles.contains(role.getKey()) && unshared.add(role.getKey())) {
+                if (checksRoles && !peer.roles.contains(role.getKey()) && unshared.add(role.getKey())) {
                     reason = peer.name + " does not cache " + role.getValue() + ". If that member never changes this"
                             + " data, set grapevine.hibernate.check-members=false";
                 }

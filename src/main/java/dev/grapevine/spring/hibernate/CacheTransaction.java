@@ -44,9 +44,8 @@ final class CacheTransaction implements CacheTransactionSynchronization, Session
 
     void change(int roleSlot, int slot) {
         wrote();
-        if (!hasWritten) { // the statement commits by itself
-            tracker.publish(List.of(slot), List.of());
-            tracker.awaitPeers();
+        if (!hasWritten) {
+            tracker.publishAndAwait(List.of(slot));
         } else if (!changed.contains(slot)) {
             changed.add(changed.size() < MAX_SLOTS ? slot : roleSlot);
         }
@@ -123,6 +122,10 @@ final class CacheTransaction implements CacheTransactionSynchronization, Session
     @Override
     public void end() {
         if (hasWritten) {
+            if (!changed.isEmpty()) {
+                tracker.publishAndAwait(List.copyOf(changed));
+                changed.clear();
+            }
             transactionCompletion(false);
         }
     }

@@ -1,9 +1,12 @@
 package dev.grapevine.spring.hibernate;
 
+import dev.grapevine.Grapevine;
 import dev.grapevine.cache.SharedCache;
 import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.internal.Hashes;
+import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.runtime.call.LocalHandlers;
 import dev.grapevine.spring.support.Waiter;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
@@ -11,16 +14,26 @@ import java.time.Duration;
 import java.time.LocalDate;
 import java.util.Arrays;
 import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import reactor.util.context.Context;
 
 /**
  * Records when data last changed anywhere in the cluster. Tables, roles and keys are hashed to slots, and only slots
  * are sent. Each instance stamps them with its own logical clock, so neither keys nor clocks cross the network.
  */
 final class ChangeTracker {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ChangeTracker.class);
 
     private static final int SLOTS = 1 << 18;
     /** Tables have the lowest slots, and are stamped first. Otherwise a cached query could restore an old entity. */
@@ -30,17 +43,22 @@ final class ChangeTracker {
 
     private final AtomicLong clock = new AtomicLong();
     private final AtomicLongArray changedAt = new AtomicLongArray(SLOTS);
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
+    private final Grapevine node;
     private final Duration wait;
     private final SharedCache<byte[]> shared;
     private volatile long clearedAt;
 
-    ChangeTracker(SharedCaches caches, Duration wait) {
+    ChangeTracker(Grapevine node, SharedCaches caches, Duration wait) {
+        this.node = node;
         this.wait = wait;
         this.shared = caches.registerTracked("grapevine.hibernate", Codecs.byteArray(), this::received, this::clear);
     }
 
+    /** Ignores the schema, which a deploy may add to the mapping. */
     static int tableSlot(Object table) {
-        return table.hashCode() & (TABLE_SLOTS - 1);
+        String name = table.toString();
+        return name.substring(name.lastIndexOf('.') + 1).hashCode() & (TABLE_SLOTS - 1);
     }
 
     /** Returns the slot of an id within a role, or of the whole role for null. All versions must compute the same. */
@@ -94,9 +112,49 @@ final class ChangeTracker {
         }
     }
 
+    /** Also waits on an interrupted thread and a draining node, since tasks commit there during a shutdown. */
     void awaitPeers() {
-        if (!wait.isZero()) {
-            Waiter.awaitAtMost(shared.awaitPeers(wait), wait.multipliedBy(2));
+        if (node.currentState() == JoinState.STOPPED) {
+            if (!hasWarned.getAndSet(true)) {
+                LOG.warn(
+                        "A transaction has changed cached data after Grapevine stopped, as in a @PreDestroy method. Other"
+                                + " instances may read the old state for 30 s. Write in a ContextClosedEvent listener instead");
+            }
+        } else if (!wait.isZero()) {
+            boolean isInterrupted = Thread.interrupted();
+            Waiter.awaitAtMost(
+                    shared.awaitPeers(wait).contextWrite(Context.of(LocalHandlers.NEEDED_UNTIL_STOP, true)),
+                    wait.multipliedBy(2));
+            if (isInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /**
+     * Publishes a change whose transaction Hibernate does not see, such as one in JDBC. If Spring manages a transaction
+     * on this thread, it is published again at its end, because until then others can cache the old state.
+     */
+    void publishAndAwait(List<Integer> slots) {
+        publish(slots, List.of());
+        if (!TransactionSynchronizationManager.isSynchronizationActive()) {
+            awaitPeers();
+            return;
+        }
+        for (TransactionSynchronization registered : TransactionSynchronizationManager.getSynchronizations()) {
+            if (registered instanceof Repetition repetition && repetition.tracker == this) {
+                repetition.slots.addAll(slots);
+                return;
+            }
+        }
+        TransactionSynchronizationManager.registerSynchronization(new Repetition(this, new TreeSet<>(slots)));
+    }
+
+    private record Repetition(ChangeTracker tracker, SortedSet<Integer> slots) implements TransactionSynchronization {
+        @Override
+        public void afterCompletion(int status) {
+            tracker.publish(List.copyOf(slots), List.of());
+            tracker.awaitPeers();
         }
     }
 
@@ -106,7 +164,7 @@ final class ChangeTracker {
         }
     }
 
-    private synchronized void clear() {
+    synchronized void clear() {
         clearedAt = Long.MAX_VALUE; // a transaction that begins after the next line must not find old entries
         clearedAt = now();
     }

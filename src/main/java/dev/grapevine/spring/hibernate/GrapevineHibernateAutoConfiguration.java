@@ -19,6 +19,7 @@ import java.util.function.LongSupplier;
 import org.hibernate.Version;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -55,11 +56,14 @@ class GrapevineHibernateAutoConfiguration {
         Duration wait = UnquotingBindHandler.bind(context.getEnvironment(), "grapevine.eviction-wait", Duration.class)
                 .orElse(DEFAULT_WAIT);
         Duration length = wait.isZero() ? DEFAULT_WAIT : wait;
-        return new HibernateCache(
-                new ChangeTracker(caches, isSimulated ? Duration.ZERO : wait),
-                new CacheLease(node, caches, length, properties.checkMembers(), isSimulated, nanos),
-                properties,
-                nanos);
+        ChangeTracker tracker = new ChangeTracker(node.grapevine(), caches, isSimulated ? Duration.ZERO : wait);
+        CacheLease lease = new CacheLease(node, caches, tracker, length, properties.checkMembers(), isSimulated, nanos);
+        return new HibernateCache(tracker, lease, properties, nanos);
+    }
+
+    @Bean
+    ApplicationRunner grapevineHibernateRegionCheck(HibernateCache cache) {
+        return arguments -> cache.warnOfUnknownRegions();
     }
 
     /** Another major version may report changes through other methods, and entries would then stay stale. */
@@ -82,7 +86,7 @@ class GrapevineHibernateAutoConfiguration {
     @Bean
     GrapevineLifecycle grapevineHibernateLifecycle(HibernateCache cache) {
         // Not awaited: before the join, there is nobody to tell.
-        Mono<Void> start = Mono.fromRunnable(() -> cache.lease().serve().subscribe());
+        Mono<Void> start = Mono.fromRunnable(() -> cache.lease.serve().subscribe());
         return GrapevineLifecycle.companion("hibernate", start, Mono.empty());
     }
 
@@ -93,9 +97,9 @@ class GrapevineHibernateAutoConfiguration {
         @Bean
         MeterBinder grapevineHibernateMeters(HibernateCache cache) {
             return registry -> {
-                bind(registry, "hit", cache.hits());
-                bind(registry, "miss", cache.misses());
-                bind(registry, "bypass", cache.bypasses());
+                bind(registry, "hit", cache.hits);
+                bind(registry, "miss", cache.misses);
+                bind(registry, "bypass", cache.bypasses);
             };
         }
 

@@ -1,10 +1,12 @@
 package dev.grapevine.spring.hibernate;
 
 import dev.grapevine.internal.Arguments;
+import dev.grapevine.spring.support.PropertyText;
 import java.time.Duration;
 import java.util.Map;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.convert.DurationStyle;
 
 /**
  * Configuration properties of Hibernate's second-level cache.
@@ -24,14 +26,31 @@ record GrapevineHibernateProperties(
         @DefaultValue("1h") Duration timeToLive,
         @DefaultValue("true") boolean checkMembers,
         @DefaultValue Map<String, Long> regionMaxEntries,
-        @DefaultValue Map<String, Duration> regionTimeToLive) {
+        @DefaultValue Map<String, String> regionTimeToLive) {
 
     GrapevineHibernateProperties {
         Arguments.atLeast(0, maxEntries, "grapevine.hibernate.max-entries");
         Arguments.positive(timeToLive, "grapevine.hibernate.time-to-live");
         regionMaxEntries.forEach(
                 (name, max) -> Arguments.atLeast(0, max, "grapevine.hibernate.region-max-entries." + name));
-        regionTimeToLive.forEach(
-                (name, time) -> Arguments.positive(time, "grapevine.hibernate.region-time-to-live." + name));
+        regionTimeToLive.forEach(GrapevineHibernateProperties::parse);
+    }
+
+    Duration timeToLiveOf(String region) {
+        String text = regionTimeToLive.get(region);
+        return text == null ? timeToLive : parse(region, text);
+    }
+
+    /** The durations are bound as text, because Spring would otherwise ignore the regions whose names have dots. */
+    private static Duration parse(String region, String text) {
+        String property = "grapevine.hibernate.region-time-to-live." + region;
+        Duration time;
+        try {
+            time = DurationStyle.detectAndParse(PropertyText.value(text, Duration.class));
+        } catch (IllegalArgumentException invalid) {
+            throw new IllegalArgumentException(property + " must be a duration such as 10m, but was " + text, invalid);
+        }
+        Arguments.positive(time, property);
+        return time;
     }
 }

@@ -41,12 +41,12 @@ final class GrapevineRegionFactory extends AbstractRegionFactory {
 
     @Override
     public long nextTimestamp() {
-        return cache.tracker().now();
+        return cache.tracker.now();
     }
 
     @Override
     public CacheTransactionSynchronization createTransactionContext(SharedSessionContractImplementor session) {
-        return new CacheTransaction(cache.tracker(), session);
+        return new CacheTransaction(cache.tracker, session);
     }
 
     @Override
@@ -59,7 +59,7 @@ final class GrapevineRegionFactory extends AbstractRegionFactory {
     public QueryResultsRegion buildQueryResultsRegion(String name, SessionFactoryImplementor factory) {
         // Query regions are created on demand, so all of them are one role.
         RegionStorage storage =
-                new RegionStorage(cache, cache.newRegion(name), cache.lease().add("queries"), name, key -> name);
+                new RegionStorage(cache, cache.newRegion(name), cache.lease.add("queries"), name, key -> name);
         return new QueryResultsRegionTemplate(name, this, storage);
     }
 
@@ -96,7 +96,7 @@ final class GrapevineRegionFactory extends AbstractRegionFactory {
 
         private InvalidatingAccess access(
                 String kind, DomainDataCachingConfig config, UnaryOperator<Object> ids, boolean isUnlockAwaited) {
-            int role = cache.lease().add(kind + config.getNavigableRole().getFullPath());
+            int role = cache.lease.add(kind + config.getNavigableRole().getFullPath());
             RegionStorage storage = new RegionStorage(cache, entries, role, null, ids);
             return new InvalidatingAccess(
                     this, config.getAccessType(), getEffectiveKeysFactory(), storage, isUnlockAwaited);
@@ -118,9 +118,7 @@ final class GrapevineRegionFactory extends AbstractRegionFactory {
         @Override
         public Object getFromCache(Object table, SharedSessionContractImplementor session) {
             int slot = ChangeTracker.tableSlot(table);
-            return CacheTransaction.of(session).hasChanged(slot)
-                    ? Long.MAX_VALUE
-                    : cache.tracker().lastChange(slot);
+            return CacheTransaction.of(session).hasChanged(slot) ? Long.MAX_VALUE : cache.tracker.lastChange(slot);
         }
 
         @Override

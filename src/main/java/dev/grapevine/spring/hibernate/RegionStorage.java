@@ -28,7 +28,7 @@ final class RegionStorage implements StorageAccess {
             @Nullable String part,
             UnaryOperator<Object> ids) {
         this.cache = cache;
-        this.tracker = cache.tracker();
+        this.tracker = cache.tracker;
         this.entries = entries;
         this.ids = ids;
         this.role = role;
@@ -49,8 +49,8 @@ final class RegionStorage implements StorageAccess {
 
     @Override
     public @Nullable Object getFromCache(Object key, SharedSessionContractImplementor session) {
-        if (!cache.lease().covers(role)) {
-            cache.bypasses().increment();
+        if (!cache.lease.covers(role)) {
+            cache.bypasses.increment();
             return null;
         }
         CacheEntry entry = entries.getIfPresent(key);
@@ -59,14 +59,14 @@ final class RegionStorage implements StorageAccess {
                         && CacheTransaction.of(session).mayRead(entry)
                 ? entry.value
                 : null;
-        (value == null ? cache.misses() : cache.hits()).increment();
+        (value == null ? cache.misses : cache.hits).increment();
         return value;
     }
 
     @Override
     public boolean contains(Object key) {
         CacheEntry entry = entries.getIfPresent(key);
-        return entry != null && cache.lease().covers(role) && isCurrent(entry);
+        return entry != null && cache.lease.covers(role) && isCurrent(entry);
     }
 
     @Override
@@ -79,7 +79,7 @@ final class RegionStorage implements StorageAccess {
         entries.invalidate(key);
         CacheTransaction transaction = CacheTransaction.of(session);
         CacheEntry entry = transaction.entryOf(value, roleSlot, slot(key));
-        if (!cache.lease().covers(role) || !isCurrent(entry)) {
+        if (!cache.lease.covers(role) || !isCurrent(entry)) {
             return false;
         }
         transaction.keep(entry);
@@ -91,7 +91,7 @@ final class RegionStorage implements StorageAccess {
     boolean putLoaded(Object key, Object value, SharedSessionContractImplementor session) {
         CacheTransaction transaction = CacheTransaction.of(session);
         CacheEntry entry = transaction.entryOf(value, roleSlot, slot(key));
-        if (!cache.lease().covers(role) || !transaction.mayRead(entry)) {
+        if (!cache.lease.covers(role) || !transaction.mayRead(entry)) {
             return false;
         }
         CacheEntry old = entries.getIfPresent(key);
@@ -117,14 +117,12 @@ final class RegionStorage implements StorageAccess {
     @Override
     public void evictData(Object key) {
         entries.invalidate(key);
-        tracker.publish(List.of(slot(key)), List.of());
-        tracker.awaitPeers();
+        tracker.publishAndAwait(List.of(slot(key)));
     }
 
     @Override
     public void evictData() {
-        evictWithoutWaiting();
-        tracker.awaitPeers();
+        tracker.publishAndAwait(List.of(roleSlot));
     }
 
     void evictWithoutWaiting() {

@@ -40,11 +40,17 @@ class CacheLeaseTest {
 
     private void open(int member, String... roles) {
         SharedCaches caches = new SharedCaches(cluster.node(member), cluster.scheduler(member));
+        ChangeTracker tracker = new ChangeTracker(cluster.node(member), caches, Duration.ZERO);
         CacheLease lease = new CacheLease(
-                new ManagedNode(cluster.node(member)), caches, LENGTH, checksMembers, false, () -> cluster.time()
-                        .toNanos());
+                new ManagedNode(cluster.node(member)),
+                caches,
+                tracker,
+                LENGTH,
+                checksMembers,
+                false,
+                () -> cluster.time().toNanos());
         List.of(roles).forEach(lease::add);
-        trackers.put(member, new ChangeTracker(caches, Duration.ZERO));
+        trackers.put(member, tracker);
         cluster.await(lease.serve(), ofSeconds(1));
         leases.put(member, lease);
     }
@@ -114,6 +120,22 @@ class CacheLeaseTest {
         cluster.stop(2);
 
         assertThat(coversAfter(0, PRODUCTS, ofSeconds(2))).isTrue();
+    }
+
+    @Test
+    void aCommitAfterItsNodeHasStoppedIsReportedAndEvictedWithin30Seconds() {
+        startThree(SimulatedCluster.builder());
+        cluster.stop(1);
+        coversAfter(0, PRODUCTS, ofSeconds(5));
+        int slot = ChangeTracker.slot(PRODUCTS, 1L);
+        long loaded = trackers.get(0).now();
+
+        List<String> warnings =
+                LogLines.of(ChangeTracker.class.getName(), () -> trackers.get(1).publishAndAwait(List.of(slot)));
+
+        assertThat(warnings).singleElement().asString().contains("@PreDestroy");
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(26))).isTrue();
+        assertThat(trackers.get(0).lastChange(slot)).isGreaterThan(loaded);
     }
 
     @Test

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
+import dev.grapevine.LogLines;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.cache.GrapevineCacheAutoConfiguration;
 import dev.grapevine.spring.hibernate.Catalog.Rate;
 import dev.grapevine.test.LoopbackCluster;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.hibernate.SessionFactory;
@@ -96,6 +98,27 @@ class HibernateAutoConfigurationTest {
         enabled.withClassLoader(new FilteredClassLoader("com.github.benmanes")).run(context -> assertThat(context)
                 .getFailure()
                 .hasStackTraceContaining("com.github.ben-manes.caffeine:caffeine"));
+    }
+
+    @Test
+    void aRegionWithDotsGetsItsTimeToLiveAndAnUnknownOneIsReported() {
+        enabled.withPropertyValues(
+                        "grapevine.hibernate.region-time-to-live.com.example.Country=2 min",
+                        "grapevine.hibernate.region-max-entries.prodcuts=5")
+                .run(context -> {
+                    HibernateCache cache = context.getBean(HibernateCache.class);
+
+                    assertThat(cache.newRegion("com.example.Country")
+                                    .policy()
+                                    .expireAfterWrite()
+                                    .orElseThrow()
+                                    .getExpiresAfter())
+                            .isEqualTo(Duration.ofMinutes(2));
+                    assertThat(LogLines.of(HibernateCache.class.getName(), cache::warnOfUnknownRegions))
+                            .singleElement()
+                            .asString()
+                            .contains("settings for [prodcuts]");
+                });
     }
 
     @Test

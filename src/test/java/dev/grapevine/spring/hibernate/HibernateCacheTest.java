@@ -1,6 +1,7 @@
 package dev.grapevine.spring.hibernate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
@@ -11,6 +12,8 @@ import dev.grapevine.spring.hibernate.Catalog.Review;
 import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.test.LoopbackCluster;
 import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +25,7 @@ import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.hibernate.Session;
 import org.hibernate.SessionFactory;
+import org.hibernate.StatelessSession;
 import org.hibernate.cfg.Configuration;
 import org.hibernate.engine.spi.SharedSessionContractImplementor;
 import org.jspecify.annotations.NullMarked;
@@ -30,6 +34,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
 import reactor.core.scheduler.Schedulers;
 
 /** Three session factories on one database. */
@@ -38,6 +45,7 @@ import reactor.core.scheduler.Schedulers;
 @Tag("real-time")
 class HibernateCacheTest {
 
+    private static final String URL = "jdbc:h2:mem:HibernateCacheTest";
     private static final Duration WAIT = Duration.ofMillis(250);
     private static final Function<Session, Object> PRICE = session -> session.find(Product.class, 1L).price;
     private static final Function<Session, Object> TAGS = session -> Set.copyOf(session.find(Product.class, 1L).tags);
@@ -64,16 +72,17 @@ class HibernateCacheTest {
 
     private static SessionFactory open(Grapevine node, String schema) {
         SharedCaches caches = new SharedCaches(node, Schedulers.boundedElastic());
-        CacheLease lease = new CacheLease(new ManagedNode(node), caches, WAIT, true, false, System::nanoTime);
+        ChangeTracker tracker = new ChangeTracker(node, caches, WAIT);
+        CacheLease lease = new CacheLease(new ManagedNode(node), caches, tracker, WAIT, true, false, System::nanoTime);
         var properties = new GrapevineHibernateProperties(
                 true, 10_000, Duration.ofHours(1), true, Map.of("products", 100L), Map.of());
         Configuration configuration = new Configuration()
                 .addAnnotatedClasses(Product.class, Rate.class, Review.class)
-                .setProperty("hibernate.connection.url", "jdbc:h2:mem:HibernateCacheTest")
+                .setProperty("hibernate.connection.url", URL)
                 .setProperty("hibernate.hbm2ddl.auto", schema)
                 .setProperty("hibernate.generate_statistics", true)
                 .setProperty("hibernate.cache.use_query_cache", true);
-        HibernateCache cache = new HibernateCache(new ChangeTracker(caches, WAIT), lease, properties, System::nanoTime);
+        HibernateCache cache = new HibernateCache(tracker, lease, properties, System::nanoTime);
         configuration.getProperties().put("hibernate.cache.region.factory_class", new GrapevineRegionFactory(cache));
         SessionFactory factory = configuration.buildSessionFactory();
         lease.serve().block();
@@ -236,6 +245,70 @@ class HibernateCacheTest {
         writer.getCache().evict(Product.class, 1L);
 
         assertEverywhere(PRICE, 11);
+    }
+
+    /** Runs a change on a connection of its own, and lets the others cache the old state before it commits. */
+    private static void inSpringTransaction(Consumer<Connection> change) throws SQLException {
+        TransactionSynchronizationManager.initSynchronization();
+        try (Connection connection = DriverManager.getConnection(URL)) {
+            connection.setAutoCommit(false);
+            change.accept(connection);
+            cacheEverywhere(PRICE);
+            connection.commit();
+            TransactionSynchronizationUtils.triggerAfterCompletion(TransactionSynchronization.STATUS_COMMITTED);
+        } finally {
+            TransactionSynchronizationManager.clearSynchronization();
+        }
+    }
+
+    @Test
+    void aStatelessSessionOnSpringsConnectionInvalidatesAtSpringsCommit() throws SQLException {
+        inSpringTransaction(connection -> {
+            try (StatelessSession session = writer.openStatelessSession(connection)) {
+                session.update(new Product(1, 11));
+            }
+        });
+
+        assertEverywhere(PRICE, 11);
+    }
+
+    @Test
+    void anEvictionInSpringsTransactionIsRepeatedAtItsCommit() throws SQLException {
+        inSpringTransaction(connection -> {
+            assertThatNoException()
+                    .isThrownBy(() -> connection.createStatement().execute("update product set price = 11"));
+            writer.getCache().evict(Rate.class);
+            writer.getCache().evict(Product.class, 1L);
+        });
+
+        assertEverywhere(PRICE, 11);
+    }
+
+    @Test
+    void anInterruptedThreadOfADrainedMemberWaitsForItsCommits() {
+        Grapevine node = Grapevine.builder(cluster.node(0).cluster())
+                .bind("127.0.0.1:0")
+                .seeds(cluster.node(0).self().address().toString())
+                .build();
+        try (node;
+                SessionFactory stopping = open(node, "none")) {
+            node.start().then(node.ready()).block(Await.PATIENCE);
+            cacheEverywhere(PRICE);
+            node.drain().block(Await.PATIENCE);
+            for (int round = 1; round <= 100; round++) {
+                int price = round;
+                cacheEverywhere(PRICE);
+
+                stopping.inTransaction(session -> {
+                    session.find(Product.class, 1L).price = price;
+                    session.flush();
+                    Thread.currentThread().interrupt();
+                });
+
+                assertThat(Thread.interrupted()).isTrue();
+                assertEverywhere(PRICE, price);
+            }
+        }
     }
 
     @Test
