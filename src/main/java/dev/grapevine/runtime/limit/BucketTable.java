@@ -130,7 +130,7 @@ final class BucketTable {
                 return isRemoved;
             });
         }
-        writesUntilSweep = 1_024 + (refused.size() + others.size()) / 2;
+        writesUntilSweep = 1_024L + (refused.size() + others.size()) / 2;
     }
 
     private void count(@Nullable Entry entry, int sign) {
