@@ -54,7 +54,7 @@ class GrapevineHibernateAutoConfiguration {
         LongSupplier nanos = () -> clock.now(TimeUnit.NANOSECONDS);
         boolean isSimulated = context.containsBean("grapevineSimulatedNode");
         Duration wait = UnquotingBindHandler.bind(context.getEnvironment(), "grapevine.eviction-wait", Duration.class)
-                .orElse(DEFAULT_WAIT);
+                .orElseGet(() -> DEFAULT_WAIT);
         Duration length = wait.isZero() ? DEFAULT_WAIT : wait;
         ChangeTracker tracker = new ChangeTracker(node.grapevine(), caches, isSimulated ? Duration.ZERO : wait);
         CacheLease lease = new CacheLease(node, caches, tracker, length, properties.checkMembers(), isSimulated, nanos);

@@ -43,6 +43,7 @@ import reactor.core.scheduler.Schedulers;
 @NullMarked
 @Tag("ci")
 @Tag("real-time")
+@SuppressWarnings("UnnecessaryLambda") // as constants, the reads are short enough for one-line assertions
 class HibernateCacheTest {
 
     private static final String URL = "jdbc:h2:mem:HibernateCacheTest";
