@@ -15,7 +15,7 @@ import org.jspecify.annotations.NullMarked;
  * cache. One process measures, and the others check that they see its last commit.
  *
  * <p>Run: {@code mvn -Pbench,peers -Dbench.main=dev.grapevine.bench.HibernateCacheBenchmark}. The default arguments are
- * {@code --warmups 20 --rounds 7 --millis 1000}. For a smoke run, use {@code --warmups 1 --rounds 1 --millis 300}.
+ * {@code --warmups 30 --rounds 7 --millis 1000}. For a smoke run, use {@code --warmups 1 --rounds 1 --millis 300}.
  *
  * <p>A read is a session that finds ten {@code READ_WRITE} entities. They were all hits if it ran no SQL. The first read
  * of a round follows a pause, after which Grapevine has to renew its lease. An update is a session that finds and changes
@@ -53,7 +53,7 @@ public final class HibernateCacheBenchmark {
             for (Kind kind : Kind.values()) {
                 turns.start(kind, HibernateHost.class);
             }
-            turns.run(20, 7, (hosts, round) -> measure(hosts, arguments.number("millis", 1_000)));
+            turns.run(30, 7, (hosts, round) -> measure(hosts, arguments.number("millis", 1_000)));
             turns.printTable();
             turns.printRatio(READ, Kind.REDISSON, Kind.GRAPEVINE, "at least 50");
             turns.printRatio(COMMIT, Kind.REDISSON, Kind.GRAPEVINE, "at least 1");

@@ -14,7 +14,7 @@ import org.jspecify.annotations.NullMarked;
  * per second on one hot key, and how many of 600 simultaneous calls pass a limit of 100 per hour.
  *
  * <p>Run: {@code mvn -Pbench,peers -Dbench.main=dev.grapevine.bench.RateLimitBenchmark}. The default arguments are
- * {@code --warmups 7 --rounds 5 --millis 800 --callers 16}, where the callers are each process's calls in flight. For a
+ * {@code --warmups 14 --rounds 5 --millis 600 --callers 16}, where the callers are each process's calls in flight. For a
  * smoke run, use {@code --warmups 0 --rounds 1 --millis 200}.
  *
  * <p>With Grapevine, a third of the keys are local, so p67 is about the median of the remote calls. One process owns the
@@ -48,7 +48,7 @@ public final class RateLimitBenchmark {
             for (Kind kind : Kind.values()) {
                 turns.start(kind, RateLimitHost.class);
             }
-            turns.run(7, 5, (hosts, round) -> measure(hosts, round, arguments));
+            turns.run(14, 5, (hosts, round) -> measure(hosts, round, arguments));
             turns.printTable();
             turns.printRatio(MEDIAN, Kind.GRAPEVINE, Kind.BUCKET4J_ON_REDIS, "at most 1.2");
             for (String column : List.of(TOTAL, SHARE, REMOTE)) {
@@ -58,7 +58,7 @@ public final class RateLimitBenchmark {
     }
 
     private static double[] measure(List<Host> hosts, int round, Arguments arguments) throws IOException {
-        int millis = arguments.number("millis", 800);
+        int millis = arguments.number("millis", 600);
         String[] latencies = hosts.get(0).ask("time " + millis).split(" ");
 
         askAll(hosts, "open hot" + round);
