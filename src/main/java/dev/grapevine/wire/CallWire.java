@@ -104,7 +104,7 @@ final class CallWire {
             return block;
         } else if (message instanceof Resend resend) {
             return openWithId(out, RESEND, resend.round());
-        } else if (message instanceof Sync sync && sync.job() != 0) {
+        } else if (message instanceof Sync sync && (sync.job() != 0 || sync.isMarked())) {
             int block = out.open(SYNC);
             out.writeLong(sync.job());
             out.writeBoolean(sync.isMarked());
