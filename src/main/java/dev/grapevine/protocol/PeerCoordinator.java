@@ -48,6 +48,11 @@ final class PeerCoordinator implements RelayRouter.Listener {
         return peers;
     }
 
+    /** Returns whether a peer is unknown and its link was refused, as while its predecessor still holds its address. */
+    boolean isRefused(Origin peer) {
+        return peers.isRefused(peer);
+    }
+
     void linkUp(Input.LinkUp up, Time now) {
         Origin peer = up.peer().origin();
         peers.link(up.peer());
@@ -60,7 +65,9 @@ final class PeerCoordinator implements RelayRouter.Listener {
                 .starts()
                 .estimate(peer, cores.topics.hasSilentMembers() || cores.tailLoss.hasJustRefuted(now.nanos()), now);
         Long hiddenSince = cores.topics.starts().hiddenSince(peer, peers.status(peer) == null, now);
-        cores.swim.linkUp(up.peer(), up.dialled() != null, now, cores.fromSwim);
+        if (!cores.swim.linkUp(up.peer(), up.dialled() != null, now, cores.fromSwim) && peers.status(peer) == null) {
+            peers.markRefused(peer);
+        }
         Long startedAt = cores.topics.starts().startOf(peer);
         if (startedAt != null) {
             cores.swim.recordStart(peer, startedAt);

@@ -21,6 +21,7 @@ import static dev.grapevine.swarm.Fault.Kind.STOP;
 import static dev.grapevine.swarm.Fault.Kind.STOP_AND_KILL;
 import static dev.grapevine.swarm.Fault.Kind.THIN_LINK;
 import static dev.grapevine.swarm.Feature.BACKPRESSURE;
+import static dev.grapevine.swarm.Feature.CLOCK_SKEW;
 import static dev.grapevine.swarm.Feature.EXPECTED_MEMBERS;
 import static dev.grapevine.swarm.Feature.JOBS;
 import static dev.grapevine.swarm.Feature.LARGE_PAYLOADS;
@@ -211,6 +212,14 @@ class SwarmRegressionTest {
                 .fault(PAUSE, 24584, 861, 1)
                 .fault(STOP_AND_KILL, 6124, 9689, 1)
                 .fault(LOSE_DISK, 25199, 2055, 4));
+    }
+
+    @Test
+    void aMemberThatWasRefusedForItsPredecessorsAddressRetransmitsOnceItIsAdmitted() {
+        verify(plan(1754L, 6, TOPICS, STORAGE, CLOCK_SKEW)
+                .fault(FORGET_CONNECTIONS, 6544, 17850, 5)
+                .fault(STOP_AND_KILL, 7211, 677, 1)
+                .fault(FULL_DISK, 15856, 20306, 1));
     }
 
     private static void verify(Plan plan) {

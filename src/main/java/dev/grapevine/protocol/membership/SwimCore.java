@@ -332,8 +332,9 @@ public final class SwimCore implements MemberView {
      * @param dialled whether this node opened the connection
      * @param now the current time
      * @param out receives the effects
+     * @return false if the link is refused, and is being closed
      */
-    public void linkUp(Member peer, boolean dialled, Time now, Effects out) {
+    public boolean linkUp(Member peer, boolean dialled, Time now, Effects out) {
         Step step = beginStep(now, out);
         Origin origin = peer.origin();
         DialFailure refusal = admission.judge(peer);
@@ -341,7 +342,7 @@ public final class SwimCore implements MemberView {
         sender.linkUp(origin);
         prober.linkUp(origin);
         if (!admission.admits(peer, refusal, step)) {
-            return;
+            return false;
         }
         rumorHandler.meet(peer, step);
         if (isReplacement) {
@@ -353,6 +354,7 @@ public final class SwimCore implements MemberView {
         }
         sync.linkUp(origin, dialled, step);
         sender.flush(step);
+        return true;
     }
 
     /** Records when a linked peer started, on this node's clock. */

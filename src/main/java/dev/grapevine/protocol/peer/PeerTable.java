@@ -34,6 +34,7 @@ public final class PeerTable implements PeerView {
         private boolean isLinked;
         private boolean isRelayed;
         private boolean isClosing;
+        private boolean isRefused;
         private LinkState health = LinkState.STALLED;
 
         Row(Member member) {
@@ -68,6 +69,7 @@ public final class PeerTable implements PeerView {
         Row row = rows.computeIfAbsent(peer.origin(), first -> new Row(peer));
         row.member = peer;
         row.isClosing = false;
+        row.isRefused = false;
         insert(reachable, peer.origin());
         return row;
     }
@@ -91,6 +93,16 @@ public final class PeerTable implements PeerView {
     /** Records that both sides have released a link. */
     public void markClosing(Origin peer) {
         update(peer, row -> row.isClosing = true);
+    }
+
+    /** Records that a link is being closed because its peer was not admitted. */
+    public void markRefused(Origin peer) {
+        update(peer, row -> row.isRefused = true);
+    }
+
+    public boolean isRefused(Origin peer) {
+        Row row = rows.get(peer);
+        return row != null && row.isRefused;
     }
 
     public void setHealth(Origin peer, LinkState health) {
