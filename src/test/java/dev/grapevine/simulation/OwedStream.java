@@ -18,6 +18,9 @@ final class OwedStream {
     /** The subscriber may begin with an earlier message, and with no later one; 0 if it is owed none. */
     private long latestStart;
 
+    /** Like {@link #latestStart}, but without the history that a replay is owed. */
+    private long latestLiveStart;
+
     /** 0 until the subscriber has begun. */
     private long next;
 
@@ -34,6 +37,14 @@ final class OwedStream {
     void owe(long from) {
         if (latestStart == 0) {
             latestStart = from;
+            latestLiveStart = stream.called() + 1L;
+        }
+    }
+
+    /** A crashed publisher's history is gone, even if messages that it sent later are delivered before its removal. */
+    void loseHistory() {
+        if (latestStart != 0) {
+            latestStart = latestLiveStart;
         }
     }
 

@@ -231,7 +231,12 @@ final class TopicLives {
     private void breakSomething(int member) {
         // Whoever remains is given all.
         switch (kind == Kind.SPLITS ? 2 + random.nextInt(5) : random.nextInt(8)) {
-            case 0 -> cluster.crash(member);
+            case 0 -> {
+                if (cluster.isRunning(member)) {
+                    subscribers.forEach(subscriber -> subscriber.publisherCrashed(cluster.origin(member)));
+                }
+                cluster.crash(member);
+            }
             case 1 -> cluster.stop(member);
             case 2, 3 -> IntStream.range(0, cluster.size()).forEach(cluster::restart);
             case 4 -> {

@@ -130,6 +130,12 @@ final class TopicSubscriber {
         }
     }
 
+    void publisherCrashed(Origin publisher) {
+        for (Priority priority : Priority.values()) {
+            owed(new PublishedStream.Key(publisher, topic, priority)).loseHistory();
+        }
+    }
+
     private OwedStream owed(PublishedStream.Key key) {
         return owed.computeIfAbsent(key, missing -> new OwedStream(streams.apply(missing), this::broken));
     }
