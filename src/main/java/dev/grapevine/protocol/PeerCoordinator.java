@@ -106,6 +106,9 @@ final class PeerCoordinator implements RelayRouter.Listener {
         cores.conduct.linkDown(peer);
         LinkLoss cause =
                 cores.overlay.isReleased(peer) ? LinkLoss.LOCAL : down.cause(); // whichever side closed it first
+        if (cause == LinkLoss.LOCAL && down.cause() == LinkLoss.LOST) { // the peer has answered the release
+            cores.swim.linkReleased(peer);
+        }
         Member member = peers.present().get(peer);
         if (member != null) {
             cores.health.linkDown(member, cause, now);

@@ -65,6 +65,9 @@ final class MemberRecord {
     /** Whether it has had a direct link to this node, as opposed to being known only from gossip. */
     boolean met;
 
+    /** Whether it was linked at the end of this node's initial sync. Its earlier epochs had ended by then. */
+    boolean isInitialPeer;
+
     /** Whether it announced its own leave, which cannot be refuted. */
     boolean leftItself;
 

@@ -30,6 +30,7 @@ final class Prober {
         long failsAt;
         boolean indirect;
         boolean isShifted;
+        boolean isReleased;
         long askedAt;
 
         Probe(Origin target, long started) {
@@ -116,6 +117,15 @@ final class Prober {
         }
     }
 
+    /** The close may discard the ack, and the relays' links may be released next, so a failure is no evidence. */
+    void linkReleased(Origin peer) {
+        Long sequence = sequenceOf.get(peer);
+        Probe probe = sequence == null ? null : inFlight.get(sequence);
+        if (probe != null) {
+            probe.isReleased = true;
+        }
+    }
+
     /** Caps in-flight probes at one unscaled interval after the last link is lost, since no late answer can arrive. */
     void alone(long now) {
         long atMost = now + settings.probeInterval().toNanos();
@@ -191,7 +201,9 @@ final class Prober {
         List<Origin> failed = new ArrayList<>();
         for (Map.Entry<Long, Probe> entry : new ArrayList<>(inFlight.entrySet())) {
             Probe probe = entry.getValue();
-            if (step.now() - probe.failsAt >= 0) {
+            if (step.now() - probe.failsAt >= 0 && probe.isReleased) {
+                end(probe.target);
+            } else if (step.now() - probe.failsAt >= 0) {
                 end(probe.target);
                 step.note(ProtocolEvent.PROBE_FAILED);
                 health.worse(1 + probe.silentRelays.size());

@@ -144,6 +144,15 @@ final class RumorHandler {
         }
     }
 
+    void initialSyncEnded() {
+        for (Origin peer : sender.linked()) {
+            MemberRecord record = table.peek(peer);
+            if (record != null && record.met) {
+                record.isInitialPeer = true;
+            }
+        }
+    }
+
     void metLate(Origin peer, long startedAt, Step step) {
         metLateAt = step.now();
         sendTombstones(peer, startedAt, Long.MIN_VALUE, step);
@@ -263,7 +272,9 @@ final class RumorHandler {
 
     private void reportMissed(Origin subject, Step step) {
         MemberRecord tomb = table.peek(subject);
-        if (tomb != null && tomb.member == null && !tomb.wasMissed) {
+        MemberRecord present = table.presentOf(subject);
+        boolean precedesJoin = present != null && present.isInitialPeer && present.origin.epoch() > subject.epoch();
+        if (tomb != null && tomb.member == null && !tomb.wasMissed && !precedesJoin) {
             tomb.wasMissed = true;
             step.emit(new Effect.MemberMissed(subject));
         }

@@ -124,6 +124,9 @@ public final class SwimCore implements MemberView {
     /** Starts or stops tracking the views of new peers for {@link #knowsMembersOf}. */
     public void initialSync(boolean active) {
         sync.initialSync(active);
+        if (!active) {
+            rumorHandler.initialSyncEnded();
+        }
     }
 
     /**
@@ -365,6 +368,11 @@ public final class SwimCore implements MemberView {
     /** Exchanges tombstones with a linked peer that a partition has hidden since it started, at the given time. */
     public void metLate(Origin peer, long startedAt, Time now, Effects out) {
         rumorHandler.metLate(peer, startedAt, beginStep(now, out));
+    }
+
+    /** Handles a link that both sides have agreed to close, before {@link #linkDown}. */
+    public void linkReleased(Origin peer) {
+        prober.linkReleased(peer);
     }
 
     /**

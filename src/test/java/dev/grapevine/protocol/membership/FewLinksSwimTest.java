@@ -82,6 +82,25 @@ class FewLinksSwimTest {
                 .isNotEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"true, ALIVE", "false, SUSPECT"})
+    void aFailedProbeAccusesNobodyIfItsLinkWasReleased(boolean isReleased, MemberStatus status) {
+        SwimScript script = watching(two, three);
+        script.quiet();
+        List<Ping> pings;
+        do {
+            pings = frames(script.run(50, two), three, Ping.class);
+        } while (pings.isEmpty());
+        if (isReleased) {
+            script.core.linkReleased(three.origin());
+        }
+        script.linkDown(three, LinkLoss.LOCAL);
+
+        script.run(1_100, two);
+
+        assertThat(script.core.status(three.origin())).isEqualTo(status);
+    }
+
     @Test
     void aMemberWhoseAddressDoesNotAnswerIsProbedIfOnlyNeighboursAreOtherwise() {
         SwimScript script = watching(two, three);

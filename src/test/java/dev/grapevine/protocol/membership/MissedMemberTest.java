@@ -44,6 +44,14 @@ class MissedMemberTest {
     }
 
     @Test
+    void anEpochWhoseSuccessorWasLinkedInTheInitialSyncIsNotReported() {
+        script.linkUp(member(5, 30));
+        script.core.initialSync(false);
+
+        assertThat(script.gossip(witness, left(younger, 0))).isEmpty();
+    }
+
+    @Test
     void aPeerThatRefutesReceivesTheTombstonesOfYoungerMembersOnce() {
         endMembersDuringASuspicion();
 
