@@ -86,9 +86,13 @@ class LargeClusterSocketTest {
         }
         Flux.fromIterable(nodes).flatMap(Grapevine::ready).blockLast(PATIENCE);
         map(nodes.get(0)).put("k", "", Replicas.majority(), PATIENCE).block(PATIENCE);
-        Await.until("only the links of the views remain", () -> nodes.stream()
-                .allMatch(
-                        node -> node.members().size() == members && node.links().size() < 16));
+        // Not all at one instant: each renewal evicts two neighbours, which keep extra links while they seek others.
+        List<Grapevine> meshed = new ArrayList<>(nodes);
+        Await.until("each member has released the links outside its view", () -> {
+            meshed.removeIf(node -> node.links().size() < 16);
+            return meshed.isEmpty()
+                    && nodes.stream().allMatch(node -> node.members().size() == members);
+        });
     }
 
     private static Mono<Void> appendUnderLock(Grapevine node) {

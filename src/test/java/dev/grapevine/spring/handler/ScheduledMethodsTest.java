@@ -196,7 +196,7 @@ class ScheduledMethodsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             10ms | A fixed delay must be at least 100 ms
             soon | 'soon' is not a valid duration
             """)
