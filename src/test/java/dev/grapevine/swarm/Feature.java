@@ -26,5 +26,7 @@ enum Feature {
     /** The wall clocks differ by up to 4 s. */
     CLOCK_SKEW,
     /** One host's wall clock is fast or slow by one of {@link Clocks#ERRORS} throughout. */
-    WRONG_CLOCK
+    WRONG_CLOCK,
+    /** With {@link #TOPICS}: subscribers have buffers of a few messages, which bursts exceed. One of them is too slow. */
+    SMALL_BUFFERS
 }

@@ -30,11 +30,12 @@ record Plan(long seed, int members, List<Feature> features, List<Fault> faults) 
     static Plan draw(long seed) {
         SimulationRandom random = SimulationRandom.derive(seed, "plan");
         int members = random.nextBoolean() ? random.nextInt(2, 5) : random.nextInt(1, 8);
+        SimulationRandom added = SimulationRandom.derive(seed, "added features"); // known seeds keep their faults
         Plan plan = plan(
                 seed,
                 members,
                 Stream.of(Feature.values())
-                        .filter(feature -> random.nextInt(100) < 40)
+                        .filter(feature -> (feature == Feature.SMALL_BUFFERS ? added : random).nextInt(100) < 40)
                         .toArray(Feature[]::new));
         Fault.Kind[] kinds = Fault.Kind.values();
         for (int count = random.nextInt(1, 7); count > 0; count--) {

@@ -7,6 +7,7 @@ import dev.grapevine.simulation.SimulationRandom;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
+import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
@@ -59,6 +60,7 @@ final class TopicWorkload extends Workload {
     private final BitSet accepted = new BitSet();
     private final Map<Source, Long> sequences = new HashMap<>();
     private final Map<Instance, Inbox> inboxes = new HashMap<>();
+    private final Map<Instance, Inbox> slowInboxes = new HashMap<>();
     private int feeds;
 
     TopicWorkload(SwarmRun run) {
@@ -72,8 +74,15 @@ final class TopicWorkload extends Workload {
     @Override
     void start(Instance instance) {
         inboxes.put(instance, new Inbox());
-        TOPICS.forEach(name ->
-                topic(instance, name).deliveries().subscribe(delivery -> receive(instance, delivery), run::fail));
+        SimulationRandom random = SimulationRandom.derive(plan.seed(), "buffers" + instance.host);
+        TOPICS.forEach(name -> (plan.has(Feature.SMALL_BUFFERS)
+                        ? withSmallBuffer(topic(instance, name), Overflow.values()[random.nextInt(3)], random)
+                                .limitRate(random.nextInt(1, 4))
+                        : topic(instance, name).deliveries())
+                .subscribe(delivery -> receive(instance, delivery), run::fail));
+        if (plan.has(Feature.SMALL_BUFFERS)) {
+            subscribeSlowly(instance, random);
+        }
         if (plan.has(Feature.BACKPRESSURE)) {
             topic(instance, FEED)
                     .with(SubscriberOptions.defaults().withBackpressure(Duration.ofMinutes(5)))
@@ -81,6 +90,30 @@ final class TopicWorkload extends Workload {
                     .concatMap(delivery -> instance.delay(40).thenReturn(delivery))
                     .subscribe(delivery -> receive(instance, delivery), run::fail);
         }
+    }
+
+    private static Flux<Delivery<String>> withSmallBuffer(
+            Topic<String> topic, Overflow overflow, SimulationRandom random) {
+        return topic.with(SubscriberOptions.defaults().withBuffer(random.nextInt(1, 5), overflow))
+                .deliveries();
+    }
+
+    private void subscribeSlowly(Instance instance, SimulationRandom random) {
+        Inbox inbox = new Inbox();
+        slowInboxes.put(instance, inbox);
+        Overflow overflow = random.nextBoolean() ? Overflow.DROP_OLDEST : Overflow.DROP_NEWEST;
+        withSmallBuffer(topic(instance, TOPICS.get(0)), overflow, random)
+                .concatMap(delivery ->
+                        instance.delay(delivery instanceof Gap ? 1 : 200).thenReturn(delivery))
+                .subscribe(
+                        delivery -> {
+                            if (delivery instanceof Gap<String> gap) {
+                                inbox.gaps.add(gap);
+                            } else {
+                                receive(instance, inbox, (Message<String>) delivery);
+                            }
+                        },
+                        run::fail);
     }
 
     @Override
@@ -100,7 +133,8 @@ final class TopicWorkload extends Workload {
         }
         String name = TOPICS.get(random.nextInt(4) > 0 ? 0 : random.nextInt(TOPICS.size()));
         Source source = new Source(instance, name, random.nextInt(10) == 0 ? Priority.CRITICAL : Priority.NORMAL);
-        for (int burst = random.nextInt(1, 4); burst > 0; burst--) {
+        int maxBurst = plan.has(Feature.SMALL_BUFFERS) && random.nextInt(10) == 0 ? 60 : 4;
+        for (int burst = random.nextInt(1, maxBurst); burst > 0; burst--) {
             publish(source, random);
         }
     }
@@ -164,21 +198,25 @@ final class TopicWorkload extends Workload {
                                                                     < Math.max(publisher.readyAt, subscriber.readyAt)
                                                                             + linking)));
         } else if (delivery instanceof Message<String> delivered) {
-            Sent message = sent.get(number(delivered.value()));
-            Sent previous = inbox.latest.put(message.source, message);
-            Supplier<String> detail = () -> subscriber + " received " + message + " after " + previous;
-            inbox.received.set(message.number);
-            audit.check(
-                    "messages arrive in order and at most once",
-                    previous == null || previous.sequence < message.sequence,
-                    detail);
-            audit.check(
-                    "a skipped message is a gap",
-                    previous == null
-                            || LongStream.range(previous.sequence + 1, message.sequence)
-                                    .allMatch(skipped -> inbox.hasGap(message.source, skipped)),
-                    detail);
+            receive(subscriber, inbox, delivered);
         }
+    }
+
+    private void receive(Instance subscriber, Inbox inbox, Message<String> delivered) {
+        Sent message = sent.get(number(delivered.value()));
+        Sent previous = inbox.latest.put(message.source, message);
+        Supplier<String> detail = () -> subscriber + " received " + message + " after " + previous;
+        inbox.received.set(message.number);
+        audit.check(
+                "messages arrive in order and at most once",
+                previous == null || previous.sequence < message.sequence,
+                detail);
+        audit.check(
+                "a skipped message is a gap",
+                previous == null
+                        || LongStream.range(previous.sequence + 1, message.sequence)
+                                .allMatch(skipped -> inbox.hasGap(message.source, skipped)),
+                detail);
     }
 
     @Override
@@ -202,6 +240,13 @@ final class TopicWorkload extends Workload {
                                 && gap.topic().equals(message.source.topic))
                         .map(gap -> gap.reason() + " " + gap.from() + ".." + (gap.isOpenEnded() ? "" : gap.to()))
                         .toList();
+        Inbox slow = slowInboxes.get(subscriber);
+        if (slow != null && hasArrived && message.source.topic.equals(TOPICS.get(0))) {
+            audit.check(
+                    "an overflow is reported",
+                    slow.received.get(message.number) || slow.hasGap(message.source, message.sequence),
+                    () -> "the slow subscriber of " + subscriber + " lacks " + message);
+        }
         audit.check(
                 "a loss is reported",
                 hasArrived || inbox.hasGap(message.source, message.sequence),

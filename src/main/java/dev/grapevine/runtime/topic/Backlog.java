@@ -37,6 +37,9 @@ public final class Backlog {
      */
     private static final long OVERDRAFT_BYTES = 32 << 20;
 
+    /** The longest interval between the ticks that {@link #needsTicks} asks for. */
+    private static final long TICK_NANOS = 250_000_000L;
+
     private static final Logger log = LoggerFactory.getLogger(Backlog.class);
 
     private final long budget;
@@ -54,6 +57,9 @@ public final class Backlog {
     /** The streams among which the budget is divided. */
     private final Set<StreamBacklog> busy = new HashSet<>();
 
+    /** The subscribers' own buffers that hold a burst beyond their capacity. */
+    private final Set<BurstBuffer> bursts = new LinkedHashSet<>();
+
     /** Losses to report once no lock is held, because reporting calls the user's observer. */
     private final Map<DeliverySubscription<?>, Long> evicted = new LinkedHashMap<>();
 
@@ -65,6 +71,8 @@ public final class Backlog {
     private @Nullable Origin self;
     private long overdraft;
     private long reportedBytes;
+    private long activeNanos;
+    private long activeAt;
 
     public Backlog(long budget, CommandQueue commands, LongSupplier nanos, GrapevineObserver observer) {
         this.budget = budget;
@@ -72,6 +80,7 @@ public final class Backlog {
         this.nanos = nanos;
         this.observer = observer;
         this.warnings = new DeliveryWarnings(nanos);
+        this.activeAt = now();
     }
 
     /** Starts passing demand to the core, once the node is bound. */
@@ -86,6 +95,19 @@ public final class Backlog {
 
     long now() {
         return nanos.getAsLong();
+    }
+
+    /** Returns the time on a clock that skips the pauses of the process, during which no subscriber can run. */
+    long activeNanos() {
+        long now = now();
+        activeNanos += Math.min(now - activeAt, TICK_NANOS);
+        activeAt = now;
+        return activeNanos;
+    }
+
+    /** Ticks a buffer until it has worked off its burst. */
+    void watch(BurstBuffer buffer) {
+        bursts.add(buffer);
     }
 
     long budget() {
@@ -216,15 +238,16 @@ public final class Backlog {
         evicted.merge(subscriber, count, Long::sum);
     }
 
-    /** Returns whether publishers may be waiting for a timeout that only a tick detects. */
+    /** Returns whether publishers or bursts may be waiting for a timeout that only a tick detects. */
     public boolean needsTicks() {
-        return !busy.isEmpty();
+        return !busy.isEmpty() || !bursts.isEmpty();
     }
 
     public void tick() {
         updateAll();
         active.removeIf(StreamBacklog::settle);
         busy.retainAll(active);
+        bursts.removeIf(buffer -> !buffer.tick(activeNanos()));
         warnings.tick();
         if (bytes() != reportedBytes) {
             reportedBytes = bytes();

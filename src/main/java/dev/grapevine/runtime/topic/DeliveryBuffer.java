@@ -101,6 +101,11 @@ final class DeliveryBuffer implements DeliveryQueue {
         return (long) batch.messages() - fitting;
     }
 
+    /** Returns whether a batch can be added without an overflow. */
+    synchronized boolean fits(MessageBatch batch) {
+        return countFitting(batch) == batch.messages();
+    }
+
     private int gaps() {
         return overdueGaps.size() + leadingGaps.size() + trailingGaps.size() + openEndedGaps.size();
     }

@@ -93,7 +93,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     private DeliveryQueue openQueue(Priority priority) {
         return usesBacklog()
                 ? channel.backlog(priority).open(this, options)
-                : new DeliveryBuffer(buffer, options.overflow());
+                : new BurstBuffer(new DeliveryBuffer(buffer, options.overflow()), this, channel.backlog());
     }
 
     /** Returns whether messages wait in the node's backlog rather than in the subscriber's own buffer. */

@@ -129,6 +129,10 @@ public final class TopicChannel<T> implements BaseTopic<T> {
         return observer;
     }
 
+    Backlog backlog() {
+        return backlog;
+    }
+
     StreamBacklog backlog(Priority priority) {
         return priority == Priority.CRITICAL ? critical : normal;
     }

@@ -52,6 +52,7 @@ class AcknowledgeTest {
             .withTimeout(Duration.ofSeconds(10))
             .withRedelivery(Duration.ofSeconds(1), 3, Duration.ofSeconds(60));
 
+    private final ManualBacklog backlog = new ManualBacklog();
     private final List<Long> missed = new ArrayList<>();
     private final List<Acknowledgeable<String>> given = new ArrayList<>();
     private long now = Long.MAX_VALUE - 5 * SECOND; // the clock may overflow
@@ -90,7 +91,7 @@ class AcknowledgeTest {
                     }
                 },
                 (topic, hasSubscribers) -> {},
-                new Backlog(1L << 30, new CommandQueue(), () -> 0, GrapevineObserver.NONE));
+                backlog.backlog);
     }
 
     private Flux<String> told(AcknowledgeOptions options) {
@@ -358,6 +359,7 @@ class AcknowledgeTest {
                 .expectNext("b1")
                 .then(() -> publish(5, "c"))
                 .then(() -> publish(6, "d"))
+                .then(backlog::endGrace)
                 .then(() -> List.copyOf(given).forEach(Acknowledgeable::acknowledge))
                 .expectNext("OVERFLOW 5-5", "d1")
                 .thenCancel()
@@ -371,6 +373,7 @@ class AcknowledgeTest {
                 .expectNext("a1")
                 .then(() -> publish(2, "b"))
                 .then(() -> publish(3, "c"))
+                .then(backlog::endGrace)
                 .then(() -> given.get(0).acknowledge())
                 .expectNext("b1")
                 .then(() -> given.get(1).acknowledge())

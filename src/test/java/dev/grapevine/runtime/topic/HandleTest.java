@@ -44,6 +44,7 @@ class HandleTest {
             .withTimeout(Duration.ofSeconds(10))
             .withRedelivery(Duration.ofSeconds(1), Duration.ofSeconds(1), 3);
 
+    private final ManualBacklog backlog = new ManualBacklog();
     private final List<Long> missed = new ArrayList<>();
     private final List<String> calls = new ArrayList<>();
     private final List<Sinks.Empty<Void>> work = new ArrayList<>();
@@ -64,7 +65,7 @@ class HandleTest {
                 }
             },
             (topic, hasSubscribers) -> {},
-            new Backlog(1L << 30, new CommandQueue(), () -> 0, GrapevineObserver.NONE));
+            backlog.backlog);
 
     private void publish(long first, String... words) {
         publish(Priority.NORMAL, first, words);
@@ -250,6 +251,7 @@ class HandleTest {
         StepVerifier.create(handled(OPTIONS.withBuffer(1, Overflow.DROP_OLDEST), this::endless))
                 .then(() -> publish(1, "a"))
                 .then(() -> List.of(2, 3, 4).forEach(sequence -> publish(sequence, "m" + sequence)))
+                .then(backlog::endGrace)
                 .then(() -> work.get(0).tryEmitEmpty())
                 .expectNext("OVERFLOW 2-3")
                 .then(() -> assertThat(calls).containsExactly("a", "m4"))
@@ -261,6 +263,7 @@ class HandleTest {
     void anOverflowThatEndsTheSubscriptionWaitsForTheHandler() {
         StepVerifier.create(handled(OPTIONS.withBuffer(1, Overflow.ERROR), this::endless))
                 .then(() -> List.of(1, 2, 3).forEach(sequence -> publish(sequence, "m" + sequence)))
+                .then(backlog::endGrace)
                 .then(() -> work.get(0).tryEmitEmpty())
                 .then(() -> work.get(1).tryEmitEmpty())
                 .verifyError(SubscriberOverflowException.class);
