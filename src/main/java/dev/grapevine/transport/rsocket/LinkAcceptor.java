@@ -77,6 +77,7 @@ final class LinkAcceptor {
         void serve() {
             RSocketServer.create((setup, rsocket) -> Mono.fromCallable(() -> admit(setup)))
                     .payloadDecoder(PayloadDecoder.ZERO_COPY)
+                    .interceptors(interceptors -> endpoint.intercept(interceptors, connection))
                     .asConnectionAcceptor()
                     .apply(connection)
                     .subscribe(

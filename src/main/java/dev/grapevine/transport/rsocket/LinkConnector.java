@@ -209,6 +209,7 @@ final class LinkConnector {
                 .dataMimeType(StreamIds.MIME_TYPE)
                 .keepAlive(NO_KEEP_ALIVE, NO_KEEP_ALIVE)
                 .payloadDecoder(PayloadDecoder.ZERO_COPY)
+                .interceptors(interceptors -> endpoint.intercept(interceptors, connection))
                 .connect(over(connection))
                 .flatMap(rsocket -> rsocket.requestResponse(EmptyPayload.INSTANCE)
                         .map(welcome -> open(rsocket, connection, welcome)))

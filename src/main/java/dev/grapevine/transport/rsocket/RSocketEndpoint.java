@@ -18,6 +18,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
 import io.rsocket.exceptions.RejectedSetupException;
+import io.rsocket.plugins.InterceptorRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -68,6 +69,9 @@ final class RSocketEndpoint implements Endpoint {
     private final KeepAliveTimer keepAlives;
     private final TlsRotator rotator;
     private final TlsStatusTracker tlsStatus;
+
+    /** Fixed at the bind, so that no frame is dumped without the warning. */
+    private final boolean logsFrames = FrameLog.isRequested();
 
     /** The accepted connections that have not been admitted yet, oldest first. */
     private final Set<PeerConnection> pendingHandshakes = new LinkedHashSet<>();
@@ -146,6 +150,12 @@ final class RSocketEndpoint implements Endpoint {
     private void begin() {
         setupWarning((InetSocketAddress) Objects.requireNonNull(server).address(), transport.security())
                 .ifPresent(warning -> LOG.warn("{}: {}", node(), warning));
+        if (logsFrames) {
+            LOG.warn(
+                    "{}: the logger {} dumps all frames, including payloads, map values and session ids. Remove its level in production",
+                    node(),
+                    FrameLog.LOGGER);
+        }
         if (transport.security() != null) {
             rotator.run()
                     .takeUntilOther(closing.asMono())
@@ -186,6 +196,12 @@ final class RSocketEndpoint implements Endpoint {
             }
         });
         return connection;
+    }
+
+    void intercept(InterceptorRegistry interceptors, PeerConnection connection) {
+        if (!logsFrames) {
+            FrameLog.skip(interceptors, connection);
+        }
     }
 
     /** Handles a new inbound connection. */

@@ -15,6 +15,8 @@
  *       there, and blames the peer for a local pause. {@code KeepAlive} replaces that timer.
  *   <li><b>Credit beyond 2<sup>31</sup> frames.</b> It sums a stream's demand over its whole lifetime, and then stalls
  *       (rsocket-java issue 1110). It is therefore given unbounded demand, and {@code LaneReceiver} writes the credit.
+ *   <li><b>A switch for the frame log.</b> It dumps all traffic under a root logger at DEBUG. {@code FrameLog} routes
+ *       its streams around that log.
  * </ul>
  */
 @NullMarked
