@@ -104,13 +104,29 @@ final class CallWire {
             return block;
         } else if (message instanceof Resend resend) {
             return openWithId(out, RESEND, resend.round());
-        } else if (message instanceof Sync sync && (sync.job() != 0 || sync.isMarked())) {
-            int block = out.open(SYNC);
+        }
+        return message instanceof Sync sync ? openSync(out, sync) : openSynced(out, (Synced) message);
+    }
+
+    private static int openSync(WireWriter out, Sync sync) {
+        int block = out.open(SYNC);
+        if (sync.job() != 0 || sync.isMarked() || sync.copyOf() != 0) {
             out.writeLong(sync.job());
             out.writeBoolean(sync.isMarked());
-            return block;
         }
-        return out.open(message instanceof Sync ? SYNC : SYNCED);
+        if (sync.copyOf() != 0) {
+            out.writeVarint(sync.copyOf(), "copy of");
+        }
+        return block;
+    }
+
+    private static int openSynced(WireWriter out, Synced synced) {
+        int block = out.open(SYNCED);
+        if (synced.firstCopy() != 0 || synced.lastCopy() != 0) {
+            out.writeVarint(synced.firstCopy(), "first copy");
+            out.writeVarint(synced.lastCopy(), "last copy");
+        }
+        return block;
     }
 
     private static int openCall(WireWriter out, Call call) {
@@ -176,8 +192,11 @@ final class CallWire {
     private static @Nullable CallMessage readMessage(int type, WireReader in) {
         return switch (type) {
             case OFFER -> new Offer(readName(in), in.readInt(Integer.MAX_VALUE, "concurrency"));
-            case SYNC -> in.remaining() == 0 ? new Sync() : new Sync(in.readLong("job"), in.readBoolean("is marked"));
-            case SYNCED -> new Synced();
+            case SYNC -> in.remaining() == 0 ? new Sync() : readSync(in);
+            case SYNCED ->
+                in.remaining() == 0
+                        ? new Synced()
+                        : new Synced(in.readVarint("first copy"), in.readVarint("last copy"));
             case PART -> new Part(in.readBytes("part"));
             case CALL ->
                 new Call(
@@ -197,6 +216,11 @@ final class CallWire {
             case RESEND -> new Resend(in.readVarint("round"));
             default -> null;
         };
+    }
+
+    private static Sync readSync(WireReader in) {
+        return new Sync(
+                in.readLong("job"), in.readBoolean("is marked"), in.remaining() == 0 ? 0 : in.readVarint("copy of"));
     }
 
     private static Reply readReply(WireReader in) {

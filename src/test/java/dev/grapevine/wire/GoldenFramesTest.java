@@ -224,6 +224,10 @@ class GoldenFramesTest {
         frames.put("call-segment-moving-requests", List.of(new CallSegment(1, 2, 3, 4, MOVING_MESSAGES)));
         frames.put("call-segment-polls", List.of(new CallSegment(1, 2, 0, 4, POLL_MESSAGES)));
         frames.put("call-segment-mark", List.of(new CallSegment(1, 2, 3, 4, List.of(new CallMessage.Sync(300, true)))));
+        frames.put(
+                "call-segment-copies",
+                List.of(new CallSegment(
+                        1, 2, 0, 4, List.of(new CallMessage.Sync(300, true, 5), new CallMessage.Synced(6, 7)))));
         for (Frame frame : List.<Frame>of(
                 new Ping(-2, B, RUMORS),
                 new Ack(0x0102030405060708L, List.of()),

@@ -172,8 +172,8 @@ final class RandomFrames {
         CallMessage.Status[] statuses = CallMessage.Status.values();
         return switch (random.nextInt(13)) {
             case 0 -> new CallMessage.Offer(name, count);
-            case 1 -> new CallMessage.Sync(number() | 1, random.nextBoolean());
-            case 2 -> new CallMessage.Synced();
+            case 1 -> new CallMessage.Sync(number() | 1, random.nextBoolean(), number() | 1);
+            case 2 -> new CallMessage.Synced(number() | 1, number());
             case 3 -> new CallMessage.Part(bytes(200));
             case 4 ->
                 new CallMessage.Call(number(), name, number(), demand, count, HeaderedBytes.of(bytes(200), headers()));

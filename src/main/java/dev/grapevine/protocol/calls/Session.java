@@ -1,11 +1,11 @@
 package dev.grapevine.protocol.calls;
 
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallName;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,8 +31,11 @@ final class Session {
     /** The highest concurrency that the peer has offered per queue. A withdrawn worker may still be running jobs. */
     final Map<CallName, Integer> workers = new LinkedHashMap<>();
 
-    /** The serials of the peer's enqueued jobs that its own workers may be running. See {@link JobMarker}. */
-    final Set<Long> marks = new HashSet<>();
+    /**
+     * The serials of the peer's enqueued jobs that its own workers may be running, each with the number of the sync
+     * that marked it last. See {@link JobMarker}.
+     */
+    final Map<Long, Long> marks = new HashMap<>();
 
     /** Whether all of the peer's offers have arrived, on any link. */
     boolean knowsWorkers;
@@ -54,6 +57,7 @@ final class Session {
 
     long sentSyncs;
     long confirmedSyncs;
+    long receivedSyncs;
 
     /** The number of the last sync that followed this member's offers. */
     long offersSync;
@@ -75,11 +79,15 @@ final class Session {
         return channel == null;
     }
 
-    void mark(long job, boolean isMarked) {
-        if (!isMarked) {
-            marks.remove(job);
+    /** Applies a sync or its copy. A copy can overtake an earlier removal of its mark, or be overtaken by a later one. */
+    void mark(CallMessage.Sync sync, long number) {
+        if (number <= receivedSyncs) {
+            return;
+        }
+        if (!sync.isMarked()) {
+            marks.computeIfPresent(sync.job(), (job, markedBy) -> markedBy < number ? null : markedBy);
         } else if (marks.size() < MAX_MARKS) {
-            marks.add(job);
+            marks.merge(sync.job(), number, Math::max);
         }
     }
 

@@ -36,17 +36,32 @@ public sealed interface CallMessage {
     /**
      * Follows the sender's offers, or changes the mark of one of its enqueued jobs. Asks for {@link Synced}.
      *
-     * @param job the serial of that job, or 0. Members of 0.6.0 ignore it
+     * @param job the serial of that job, or 0
      * @param isMarked whether the sender's own worker may be running the job from now on
+     * @param copyOf 0, or the position of a Sync among those of its session. This is then a copy of it, which overtakes
+     *     it in a segment without a number
      */
-    record Sync(long job, boolean isMarked) implements CallMessage {
+    record Sync(long job, boolean isMarked, long copyOf) implements CallMessage {
         public Sync() {
             this(0, false);
         }
+
+        public Sync(long job, boolean isMarked) {
+            this(job, isMarked, 0);
+        }
     }
 
-    /** Confirms a {@link Sync}. No later call relies on an offer that was withdrawn before it. */
-    record Synced() implements CallMessage {}
+    /**
+     * Confirms a {@link Sync}. No later call relies on an offer that was withdrawn before it.
+     *
+     * @param firstCopy 0, or in a segment without a number the first of the copies that are confirmed instead
+     * @param lastCopy 0, or the last of those copies
+     */
+    record Synced(long firstCopy, long lastCopy) implements CallMessage {
+        public Synced() {
+            this(0, 0);
+        }
+    }
 
     /**
      * Asks whether segments were lost. Like its answer, it travels alone in a segment without a number.

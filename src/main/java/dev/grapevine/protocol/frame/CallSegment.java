@@ -8,7 +8,7 @@ import java.util.List;
  *
  * @param from the sender's number for the session; a higher one means that the sender has discarded the earlier session
  * @param to the receiver's number for the session, or 0 if the sender does not know it yet
- * @param sequence the number of this segment, counted from 1; 0 if it has no messages to deliver
+ * @param sequence the number of this segment, counted from 1; 0 if it is not delivered in order, nor retransmitted
  * @param acknowledged the number of the last segment that the sender has received in order
  * @param messages at most {@value #MAX_MESSAGES} messages
  * @hidden

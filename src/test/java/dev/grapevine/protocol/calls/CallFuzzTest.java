@@ -135,7 +135,10 @@ class CallFuzzTest {
         int demand = Math.min(CallMessage.MAX_DEMAND, count);
         return switch (random.nextInt(14)) {
             case 0 -> new Offer(name, count);
-            case 1 -> random.nextBoolean() ? new Sync(random.nextInt(3), random.nextBoolean()) : new Synced();
+            case 1 ->
+                random.nextBoolean()
+                        ? new Sync(random.nextInt(3), random.nextBoolean(), random.nextInt(9))
+                        : new Synced(random.nextInt(9), random.nextInt(9));
             case 2 -> new Part(Bytes.wrap(new byte[random.nextInt(100) == 0 ? MAX_PAYLOAD + 1 : 3]));
             case 3 -> new More(id(), demand);
             case 4 -> new Grant(name, count);

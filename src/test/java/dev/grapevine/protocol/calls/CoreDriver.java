@@ -10,8 +10,10 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallMessage.Status;
 import dev.grapevine.protocol.frame.CallSegment;
+import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallCommand.Emit;
@@ -25,6 +27,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +40,12 @@ final class CoreDriver extends FakeCluster {
     final List<Effect.Rejected> rejections = new ArrayList<>();
 
     final List<Origin> wantedLinks = new ArrayList<>();
+
+    /** The messages that were sent on the critical lane. */
+    final List<CallMessage> urgent = new ArrayList<>();
+
+    /** The marks that the last session had at its end. */
+    Set<Long> lastMarks = Set.of();
 
     boolean peersHaveLeft;
     boolean isPartial;
@@ -70,9 +79,15 @@ final class CoreDriver extends FakeCluster {
 
     private void record(Effect effect) {
         if (effect instanceof Effect.Send send) {
+            if (send.lane() == Lane.CRITICAL) {
+                urgent.addAll(((CallSegment) send.frame()).messages());
+            }
             segments.computeIfAbsent(send.to(), to -> new ArrayList<>()).add((CallSegment) send.frame());
         } else if (effect instanceof Effect.Calls calls) {
             events.addAll(calls.events());
+            for (CallEvent event : calls.events()) {
+                lastMarks = event instanceof CallEvent.SessionEnded ended ? ended.marks() : lastMarks;
+            }
         } else if (effect instanceof Effect.LinkDemanded wanted) {
             wantedLinks.add(wanted.peer());
         } else {

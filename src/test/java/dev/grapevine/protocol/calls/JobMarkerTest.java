@@ -50,6 +50,67 @@ class JobMarkerTest {
     }
 
     @Test
+    void aJobStartsWhenTheCopyOfItsMarkIsConfirmed() {
+        work();
+        node.apply(stored(1));
+        assertThat(node.urgent).containsExactly(new Sync(SERIAL + 1, true, 3));
+
+        peer.sendUnnumbered(new Synced(3, 3));
+
+        assertThat(node.takeExecute().call().id()).isEqualTo(1);
+    }
+
+    @Test
+    void aJobWhoseCopyWasLostWaitsForTheOriginal() {
+        work(2);
+        node.apply(stored(1));
+        node.apply(stored(2));
+
+        peer.sendUnnumbered(new Synced(4, 4));
+        assertThat(node.takeEvents()).isEmpty();
+
+        peer.send(new Synced());
+        assertThat(node.takeEvents()).hasSize(2).hasOnlyElementsOfType(CallEvent.Execute.class);
+    }
+
+    @Test
+    void aCopyOutlastsTheEarlierRemovalThatItOvertook() {
+        work();
+
+        peer.sendUnnumbered(new Sync(7, true, 4), new Sync(8, true, 5));
+        peer.send(new Sync(7, true), new Sync(7, false));
+        node.remove(peer.member);
+
+        assertThat(node.urgent).containsExactly(new Synced(4, 5));
+        assertThat(node.lastMarks).containsExactlyInAnyOrder(7L, 8L);
+    }
+
+    @Test
+    void aLateCopyDoesNotRestoreARemovedMark() {
+        work();
+
+        peer.send(new Sync(7, true), new Sync(7, false), new Sync(8, true));
+        peer.sendUnnumbered(new Sync(7, true, 2));
+        node.remove(peer.member);
+
+        assertThat(node.lastMarks).containsExactly(8L);
+    }
+
+    @Test
+    void oneProbePrecedesAWholeBacklogForThePeer() {
+        work();
+        peer.send(new Offer(QUEUE, 2));
+        node.apply(LongStream.rangeClosed(1, 4).mapToObj(JobMarkerTest::stored).toArray(CallCommand[]::new));
+        assertThat(peer.take()).containsExactly(new Sync(SERIAL + 1, true), new Sync());
+
+        peer.sendUnnumbered(new Synced(3, 4));
+        assertThat(calls()).containsExactly(2L, 3L);
+
+        peer.send(new Reply(2, Status.COMPLETED, 2, Bytes.EMPTY));
+        assertThat(calls()).containsExactly(4L);
+    }
+
+    @Test
     void aHeldJobStartsWhenThePeerIsGone() {
         work();
         node.apply(stored(1));
@@ -112,7 +173,12 @@ class JobMarkerTest {
     }
 
     private void work() {
-        node.apply(new CallCommand.Serve(1_000, QUEUE, 1));
+        work(1);
+    }
+
+    /** Each side has then sent the first sync of the session, and the node a second one. */
+    private void work(int concurrency) {
+        node.apply(new CallCommand.Serve(1_000, QUEUE, concurrency));
         peer.take();
         peer.send(new Synced());
         node.takeEvents();

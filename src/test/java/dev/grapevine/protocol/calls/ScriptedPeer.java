@@ -45,6 +45,10 @@ final class ScriptedPeer {
         node.receive(member, new CallSegment(number, nodeNumber, ++sent, received, List.of(messages)));
     }
 
+    void sendUnnumbered(CallMessage... messages) {
+        node.receive(member, new CallSegment(number, nodeNumber, 0, received, List.of(messages)));
+    }
+
     void acknowledge(long sequence) {
         node.receive(member, new CallSegment(number, nodeNumber, 0, sequence, List.of()));
     }
