@@ -101,7 +101,8 @@ public interface Grapevine extends AutoCloseable {
      *
      * <p>While the lookup of a seed times out, or the dial of an address that it lists, the node waits for
      * {@code readyTimeout}. With {@code expectedMembers} above one, it waits for an answer or for a majority of that
-     * number instead. See {@link InitialSync#silentSeeds()}; a {@code readyGracePeriod} of zero skips this wait.
+     * number instead, and also after any other failure of a lookup, unless the name does not exist.
+     * See {@link InitialSync#silentSeeds()}; a {@code readyGracePeriod} of zero skips this wait.
      *
      * <p>Only outgoing dials count as refusals, and a seed of another cluster counts as unreachable. A refused node
      * still becomes ready if it links to a ready peer.

@@ -11,7 +11,8 @@ import reactor.core.publisher.Mono;
  * itself, and may be stale.
  *
  * <p>If a lookup fails, is empty, or takes longer than {@value #PATIENCE_SECONDS} s, the node keeps its previous seeds
- * and logs the problem once.
+ * and logs the problem once. A starting node with {@code expectedMembers} above one stays unready while the lookups
+ * fail, so return an empty list if no instance is running.
  */
 @FunctionalInterface
 public interface SeedProvider {

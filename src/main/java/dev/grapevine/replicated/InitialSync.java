@@ -77,7 +77,7 @@ public final class InitialSync {
      *   <li>{@code started}: the node has begun to join.
      *   <li>{@code accepted}: neither the node nor a linked peer is refused.
      *   <li>{@code seeds}: each seed has been looked up and dialled once.
-     *   <li>{@code seed-answer}: no seed {@linkplain #silentSeeds() times out}.
+     *   <li>{@code seed-answer}: no seed {@linkplain #silentSeeds() is silent}.
      *   <li>{@code grace-period}: unreachable addresses have been retried for long enough.
      *   <li>{@code stored-state}: the expected members that may have the stored state have answered.
      *   <li>{@code data}: the data of the sources, the peers that the node syncs from, has arrived.
@@ -96,7 +96,7 @@ public final class InitialSync {
     /**
      * Explains the condition {@code seed-answer}. Like the conditions, {@link #equals} ignores the result.
      *
-     * @return at most {@value Filling#MAX_MISSING} lookups and addresses that time out, for display only
+     * @return at most {@value Filling#MAX_MISSING} lookups and addresses that give no answer, for display only
      */
     public List<String> silentSeeds() {
         return silentSeeds;

@@ -33,7 +33,7 @@ import reactor.core.publisher.Mono;
  *
  * <ul>
  *   <li>{@code seeds}: {@code unreachable}, or {@code refused} with the reasons in {@code filling.missing}.
- *   <li>{@code silentSeeds} and {@code remedy}, while the node waits for lookups or addresses that time out.
+ *   <li>{@code silentSeeds} and {@code remedy}, while the node waits for lookups or addresses that give no answer.
  *   <li>{@code filling}: the stage of the initial sync, the missing maps, and the entries received and expected.
  *   <li>The fields of {@link dev.grapevine.membership.NodeHealth}, which do not affect the status.
  *   <li>{@code failingTasks}, and {@code sessions} while requests with a session get 503.

@@ -23,17 +23,23 @@ class FailedRolloutProcessTest {
     private static final Map<String, String> EXPECTS_THREE = Map.of(MemberMain.EXPECTED, "3");
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
 
+    /** How long the JDK repeats a failed lookup. */
+    private static final Duration CACHED_FAILURE = Duration.ofSeconds(10);
+
     /** Covers the jitter of lookups and dials, and a busy machine. */
     private static final Duration TOLERANCE = Duration.ofSeconds(2);
 
     enum Fault {
         PAUSED_DNS,
+        STOPPED_DNS,
+        SERVFAIL,
         DROPPED_PORT
     }
 
     enum Start {
         FIRST,
         UNKNOWN_NAME,
+        /** Without {@code expectedMembers}, as on a laptop. */
         NO_NETWORK,
         /** The name keeps listing the previous instances, whose addresses are silent. */
         RESTART_WITH_STALE_RECORDS,
@@ -51,17 +57,23 @@ class FailedRolloutProcessTest {
             writer.say(StoredMember.FILL + 400);
             assertThat(writer.awaitNews(StoredMember.HAS, 0)).isEqualTo("400 0");
             cluster.list(0, 1, 2, 3, 6);
-            if (fault == Fault.PAUSED_DNS) {
-                cluster.pauseDns();
-            } else {
-                cluster.network.dropNewConnections();
+            switch (fault) {
+                case PAUSED_DNS -> cluster.pauseDns();
+                case STOPPED_DNS -> cluster.stopDns();
+                case SERVFAIL -> cluster.failDns();
+                case DROPPED_PORT -> cluster.network.dropNewConnections();
             }
 
             MemberProcess added = cluster.launch(3, EXPECTS_THREE);
             added.awaitNews(MemberMain.STATE + "SEEKING", 0);
             MemberProcess expectsNobody = cluster.launch(6, Map.of());
 
-            assertThat(timeToReady(expectsNobody)).isCloseTo(READY_TIMEOUT, TOLERANCE);
+            if (fault == Fault.STOPPED_DNS || fault == Fault.SERVFAIL) {
+                assertThat(timeToReady(expectsNobody)).isCloseTo(CACHED_FAILURE, TOLERANCE);
+                assertThat(added.endsWithin(CACHED_FAILURE.multipliedBy(2))).isFalse();
+            } else {
+                assertThat(timeToReady(expectsNobody)).isCloseTo(READY_TIMEOUT, TOLERANCE);
+            }
             assertThat(added.told()).map(Told::what).doesNotContain(StoredMember.READY);
             cluster.processes.kill(expectsNobody.name);
             cluster.heal();
@@ -93,7 +105,7 @@ class FailedRolloutProcessTest {
     private static Duration timeToStart(Start start, Map<String, String> version, Path directory) throws Exception {
         try (NamedCluster cluster = NamedCluster.create(directory)) {
             Map<String, String> properties = new HashMap<>(version);
-            if (start != Start.RESTART_WITH_EXPIRING_RECORDS) {
+            if (start != Start.RESTART_WITH_EXPIRING_RECORDS && start != Start.NO_NETWORK) {
                 properties.putAll(EXPECTS_THREE);
             }
             for (int host = 0; host < 3; host++) {

@@ -1,6 +1,7 @@
 package dev.grapevine.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import java.io.BufferedReader;
@@ -25,18 +26,19 @@ final class NamedCluster implements AutoCloseable {
     final ProcessCluster processes = new ProcessCluster();
     private final Path records;
     private final Path resolver;
-    private final Process dnsmasq;
-    private final BufferedReader dnsLog;
+    private Process nameServer;
+    private BufferedReader dnsLog;
+    private boolean isServing = true;
 
     private NamedCluster(NamespaceNetwork network, Path directory) throws IOException {
         this.network = network;
         records = Files.writeString(directory.resolve("hosts"), "");
         resolver = Files.writeString(directory.resolve("resolv.conf"), "nameserver " + host(HOSTS) + "\n");
-        List<String> command = new ArrayList<>(network.prefix(HOSTS));
-        command.addAll(List.of(
-                "setpriv",
-                "--pdeathsig",
-                "KILL",
+        serveRecords();
+    }
+
+    private void serveRecords() throws IOException {
+        startNameServer(List.of(
                 "dnsmasq",
                 "--no-daemon",
                 "--conf-file=/dev/null",
@@ -44,9 +46,15 @@ final class NamedCluster implements AutoCloseable {
                 "--no-hosts",
                 "--local=/#/",
                 "--addn-hosts=" + records));
-        dnsmasq = new ProcessBuilder(command).redirectErrorStream(true).start();
-        dnsLog = dnsmasq.inputReader(UTF_8);
         awaitRecords();
+    }
+
+    private void startNameServer(List<String> program) throws IOException {
+        List<String> command = new ArrayList<>(network.prefix(HOSTS));
+        command.addAll(List.of("setpriv", "--pdeathsig", "KILL"));
+        command.addAll(program);
+        nameServer = new ProcessBuilder(command).redirectErrorStream(true).start();
+        dnsLog = nameServer.inputReader(UTF_8);
     }
 
     /** Builds the network, or skips the test if that is not possible here. */
@@ -69,7 +77,7 @@ final class NamedCluster implements AutoCloseable {
         Files.write(
                 records,
                 IntStream.of(hosts).mapToObj(host -> host(host) + " " + SEED).toList());
-        ProcessCluster.signal("HUP", dnsmasq.pid());
+        ProcessCluster.signal("HUP", nameServer.pid());
         awaitRecords();
     }
 
@@ -85,11 +93,34 @@ final class NamedCluster implements AutoCloseable {
     }
 
     void pauseDns() throws InterruptedException {
-        ProcessCluster.signal("STOP", dnsmasq.pid());
+        ProcessCluster.signal("STOP", nameServer.pid());
+    }
+
+    /** Closes the name server's port, so that lookups fail immediately. */
+    void stopDns() throws InterruptedException {
+        isServing = false;
+        nameServer.destroyForcibly().waitFor();
+    }
+
+    /** Replaces the name server by one that answers SERVFAIL, which dnsmasq cannot be made to do. */
+    void failDns() throws IOException, InterruptedException {
+        stopDns();
+        startNameServer(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp",
+                System.getProperty("java.class.path"),
+                FailingNameServer.class.getName()));
+        assertThat(dnsLog.lines().anyMatch(FailingNameServer.LISTENING::equals)).isTrue();
     }
 
     void heal() throws IOException, InterruptedException {
-        ProcessCluster.signal("CONT", dnsmasq.pid());
+        if (isServing) {
+            ProcessCluster.signal("CONT", nameServer.pid());
+        } else {
+            stopDns();
+            serveRecords();
+            isServing = true;
+        }
         network.healLink(0);
     }
 
@@ -108,7 +139,7 @@ final class NamedCluster implements AutoCloseable {
     public void close() throws IOException, InterruptedException {
         try (network;
                 processes) {
-            dnsmasq.destroyForcibly().waitFor();
+            nameServer.destroyForcibly().waitFor();
         }
     }
 }

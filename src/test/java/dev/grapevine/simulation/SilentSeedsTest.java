@@ -10,6 +10,8 @@ import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.replicated.InitialSync.Stage;
 import dev.grapevine.spring.GrapevineHealthIndicator;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -207,12 +209,55 @@ class SilentSeedsTest {
                 .isTrue();
     }
 
-    @Test
-    void aProviderThatFailsAtOnceDelaysOnlyByTheGracePeriod() {
-        Grapevine node = site.start(1, builder -> builder.seedProvider(() -> Mono.error(new IOException("refused")))
-                .expectedMembers(3));
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aProviderThatFailsAtOnceDelaysALoneNodeOnlyByTheGracePeriod(int expected) {
+        Grapevine node = site.start(1, builder -> (expected == 0 ? builder : builder.expectedMembers(expected))
+                .seedProvider(() -> Mono.error(new IOException("refused"))));
 
         assertThat(site.isReadyWithin(5_300, node)).isTrue();
+    }
+
+    @Test
+    void aFailingNameServerDelaysALoneNodeOnlyByTheCachedFailure() {
+        site.isDnsFailing = true;
+
+        assertThat(site.isReadyWithin(11_500, site.start(1, "orders"))).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"orders", "srv:orders", "failing provider"})
+    void aNodeThatExpectsOthersWaitsWhileItsLookupFails(String seed) {
+        site.isDnsFailing = true;
+        Grapevine node = site.start(1, builder -> seek(builder, seed).expectedMembers(3));
+        assertThat(site.isReadyWithin(3 * READY_TIMEOUT, node)).isFalse();
+        assertThat(node.initialSync().silentSeeds()).singleElement().asString().startsWith("the lookup of ");
+
+        site.isDnsFailing = false;
+
+        assertSyncs(node, 25_000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"unknown", "srv:unknown", "provider of an unknown name", "empty provider"})
+    void theAnswerThatNobodyIsListedLetsANodeThatExpectsOthersStart(String seed) {
+        Grapevine node = site.start(1, builder -> seek(builder, seed).expectedMembers(3));
+
+        assertThat(site.isReadyWithin(11_500, node)).isTrue();
+    }
+
+    @Test
+    void aNodeThatRestartsWhileLookupsFailIsNotReadyWithoutTheData() {
+        site.start(1, builder -> builder.seeds("orders").expectedMembers(3));
+        assertSyncs(site.start(2, builder -> builder.seeds("orders").expectedMembers(3)), 10_000);
+        site.isDnsFailing = true;
+        site.crash(2);
+
+        Grapevine restarted = site.start(2, builder -> builder.seeds("orders").expectedMembers(3));
+
+        assertThat(site.isReadyWithin(2 * READY_TIMEOUT, restarted)).isFalse();
+        site.isDnsFailing = false;
+        assertSyncs(restarted, 25_000);
     }
 
     @Test
@@ -226,10 +271,17 @@ class SilentSeedsTest {
         assertThat(site.within(1_000, stopped::isDone)).isTrue();
     }
 
-    private static GrapevineBuilder seek(GrapevineBuilder builder, String seed) {
+    private GrapevineBuilder seek(GrapevineBuilder builder, String seed) {
         return switch (seed) {
             case "provider" -> builder.seedProvider(() -> Mono.just(List.of("node-0", "node-1")));
             case "fixed provider" -> builder.seedProvider(SeedProvider.of(List.of("10.0.0.1")));
+            case "failing provider" ->
+                builder.seedProvider(
+                        () -> site.isDnsFailing ? Mono.error(new IOException("503")) : Mono.just(List.of("node-0")));
+            case "provider of an unknown name" ->
+                builder.seedProvider(() -> Mono.error(
+                        new UncheckedIOException(new UnknownHostException("unknown: Name does not resolve"))));
+            case "empty provider" -> builder.seedProvider(() -> Mono.just(List.of()));
             default -> builder.seeds(seed);
         };
     }

@@ -48,6 +48,9 @@ final class SimulatedSite {
     /** How long lookups take to fail while the name server is paused, or null while it answers. */
     @Nullable Duration resolverTimeout;
 
+    /** Whether the name server answers with an error. */
+    boolean isDnsFailing;
+
     private final Map<Address, Supplier<Address>> balancers = new HashMap<>();
 
     SimulatedSite(long seed, int hosts) {
@@ -72,6 +75,15 @@ final class SimulatedSite {
     }
 
     Grapevine start(int index, UnaryOperator<GrapevineBuilder> setup) {
+        return start(build(index, setup));
+    }
+
+    Grapevine start(Grapevine node) {
+        node.start().subscribe(started -> {}, context.network()::broken);
+        return node;
+    }
+
+    Grapevine build(int index, UnaryOperator<GrapevineBuilder> setup) {
         SimulatedHost host = host(index);
         if (host.process().isKilled()) {
             host.restart(context.scheduler().hostProcess(index));
@@ -79,14 +91,12 @@ final class SimulatedSite {
         Scheduler users = host.process().parallel();
         SimulationScheduler time = context.scheduler();
         SimulationRandom random = SimulationRandom.derive(context.seed(), "start " + starts++);
-        Grapevine node = setup.apply(Grapevine.builder("orders")
+        return setup.apply(Grapevine.builder("orders")
                         .bind(host.address().toString())
                         .transport(new CachingTransport(new SimulatedTransport(context.network(), host)))
                         .environment(new Environment(
                                 users, users, users, time::nanos, () -> 1 + time.nanos() / 1_000_000, random)))
                 .build();
-        node.start().subscribe(started -> {}, context.network()::broken);
-        return node;
     }
 
     void crash(int host) {
@@ -125,6 +135,11 @@ final class SimulatedSite {
         return context.network().hosts().get(index);
     }
 
+    private static UnknownHostException failure(String name, boolean isUnknown) {
+        return new UnknownHostException(
+                name + (isUnknown ? ": Name or service not known" : ": Temporary failure in name resolution"));
+    }
+
     private record BareHandshake(Handshake delegate) implements Handshake {
         @Override
         public Hello hello() {
@@ -143,7 +158,7 @@ final class SimulatedSite {
     }
 
     /** The answer becomes available at {@code at}, and expires later. */
-    private record Answer(List<Address> addresses, long at) {
+    private record Answer(List<Address> addresses, long at, boolean isDefinite) {
         Duration ttl() {
             return Duration.ofSeconds(addresses.isEmpty() ? 10 : 30);
         }
@@ -231,8 +246,10 @@ final class SimulatedSite {
                     (key, old) -> old != null && now - old.at() < old.ttl().toNanos()
                             ? old
                             : resolverTimeout != null
-                                    ? new Answer(List.of(), now + resolverTimeout.toNanos())
-                                    : new Answer(records.getOrDefault(name, List.of()), now));
+                                    ? new Answer(List.of(), now + resolverTimeout.toNanos(), false)
+                                    : isDnsFailing
+                                            ? new Answer(List.of(), now, false)
+                                            : new Answer(records.getOrDefault(name, List.of()), now, true));
         }
 
         @Override
@@ -242,7 +259,7 @@ final class SimulatedSite {
             }
             Answer answer = answer(host.host());
             Mono<List<Address>> result = answer.addresses().isEmpty()
-                    ? Mono.error(new UnknownHostException(host.host()))
+                    ? Mono.error(failure(host.host(), answer.isDefinite()))
                     : Mono.just(answer.addresses());
             long wait = answer.at() - context.scheduler().nanos();
             return wait > 0 ? result.delaySubscription(Duration.ofNanos(wait), scheduler()) : result;
@@ -259,8 +276,8 @@ final class SimulatedSite {
         public Mono<List<Address>> resolveService(String service) {
             return resolverTimeout == null
                     ? Mono.fromSupplier(() -> records.get(service))
-                            .filter(hosts -> !hosts.isEmpty())
-                            .switchIfEmpty(Mono.error(new UnknownHostException(service)))
+                            .filter(hosts -> !hosts.isEmpty() && !isDnsFailing)
+                            .switchIfEmpty(Mono.error(() -> failure(service, !isDnsFailing)))
                     : Mono.delay(resolverTimeout, scheduler()).then(Mono.error(new UnknownHostException(service)));
         }
 

@@ -90,7 +90,7 @@ public sealed interface Input {
      * @param fixed the seeds that are configured as addresses; the others come from a name or a provider
      * @param outdated the seeds that are kept only because their latest lookup failed
      * @param live the seeds that a name or a provider lists now, which suggests that an instance runs there
-     * @param timedOut the names and providers whose latest lookup timed out
+     * @param silent the names and providers whose latest lookup got no answer
      * @param incomplete whether a lookup failed or returned nothing
      * @param cached whether a name has had only one attempt, because a cache has answered all retries
      * @param inconclusive whether a registry has yet to show which members are running
@@ -101,7 +101,7 @@ public sealed interface Input {
             List<Address> fixed,
             List<Address> outdated,
             List<Address> live,
-            List<String> timedOut,
+            List<String> silent,
             boolean incomplete,
             boolean cached,
             boolean inconclusive,
@@ -225,6 +225,9 @@ public sealed interface Input {
             return new Write(store, key, value, dots);
         }
     }
+
+    /** Applies a {@link Write} or an {@link Update} from before the bind, with the wall-clock time of its call. */
+    record Backdated(Input write, long wallMillis) implements OfStore {}
 
     /** Applies several writes to one store in order, and replicates them as one batch. */
     record Writes(String store, List<Write> writes) implements OfStore {}

@@ -43,7 +43,7 @@ final class NameRetries {
                 .switchIfEmpty(Mono.defer(() -> transport.resolve(host)));
     }
 
-    /** Forgets a name's attempts after a timeout, whose failure the JDK caches like that of an unknown name. */
+    /** Forgets a name's attempts after a lookup without an answer, whose failure the JDK caches like that of an unknown name. */
     void reset(Address host) {
         firstResultAt.remove(host);
         retried.remove(host);

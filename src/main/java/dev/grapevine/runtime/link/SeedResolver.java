@@ -3,6 +3,7 @@ package dev.grapevine.runtime.link;
 import dev.grapevine.discovery.Seed;
 import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.internal.LogSanitizer;
+import dev.grapevine.internal.UnknownNames;
 import dev.grapevine.membership.Address;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.transport.Transport;
@@ -74,6 +75,10 @@ public final class SeedResolver {
     private final @Nullable SeedProvider provider;
     private final @Nullable Registration registration;
     private final int defaultPort;
+
+    /** Whether the node waits for an answer after any failure. Others would not start on a laptop without a network. */
+    private final boolean expectsPeers;
+
     private final Transport transport;
     private final RandomGenerator random;
     private final Supplier<Phase> phase;
@@ -99,6 +104,7 @@ public final class SeedResolver {
             @Nullable SeedProvider provider,
             @Nullable Registration registration,
             int defaultPort,
+            boolean expectsPeers,
             Transport transport,
             RandomGenerator random,
             Supplier<Phase> phase) {
@@ -109,6 +115,7 @@ public final class SeedResolver {
         this.provider = provider;
         this.registration = registration;
         this.defaultPort = defaultPort;
+        this.expectsPeers = expectsPeers;
         this.transport = transport;
         this.random = random;
         this.phase = phase;
@@ -166,7 +173,7 @@ public final class SeedResolver {
         boolean failed = seeds.incomplete()
                 || seeds.cached()
                 || seeds.inconclusive()
-                || !seeds.timedOut().isEmpty();
+                || !seeds.silent().isEmpty();
         return switch (phase.get()) {
             case SEARCHING -> failed || !seeds.fixed().equals(seeds.seeds());
             case STARTING -> failed;
@@ -211,9 +218,9 @@ public final class SeedResolver {
                         .filter(seed -> providerFailed || round.outdated().contains(seed))
                         .toList(),
                 live(all, round),
-                isReady ? List.of() : List.copyOf(round.timedOut()),
+                isReady ? List.of() : List.copyOf(round.silent()),
                 incomplete,
-                names.endRound() && round.timedOut().isEmpty(),
+                names.endRound() && round.silent().isEmpty(),
                 registration != null && !isReady && registration.isInconclusive(),
                 registration == null ? null : registration.conflict());
     }
@@ -235,7 +242,7 @@ public final class SeedResolver {
         if (source == null) {
             return Mono.empty();
         }
-        return limited(Mono.defer(source::seeds).publishOn(transport.scheduler()), () -> round.timedOut()
+        return limited(Mono.defer(source::seeds).publishOn(transport.scheduler()), () -> round.silent()
                         .add(PROVIDER))
                 .defaultIfEmpty(List.of())
                 .doOnNext(seeds -> provided = seeds)
@@ -244,13 +251,14 @@ public final class SeedResolver {
                 .then();
     }
 
-    /** Applies the timeout, and calls back if the lookup fails by this timeout or by its own. */
-    private <T> Mono<T> limited(Mono<T> lookup, Runnable onTimeout) {
+    /** Applies the timeout, and calls back if the lookup fails without showing that no cluster is running. */
+    private <T> Mono<T> limited(Mono<T> lookup, Runnable onSilence) {
         return Mono.defer(() -> {
             long start = transport.scheduler().now(TimeUnit.NANOSECONDS);
             return lookup.timeout(TIMEOUT, transport.scheduler()).doOnError(error -> {
-                if (transport.scheduler().now(TimeUnit.NANOSECONDS) - start >= RESOLVER_TIMEOUT.toNanos()) {
-                    onTimeout.run();
+                long elapsed = transport.scheduler().now(TimeUnit.NANOSECONDS) - start;
+                if (elapsed >= RESOLVER_TIMEOUT.toNanos() || (expectsPeers && !UnknownNames.isAnswer(error))) {
+                    onSilence.run();
                 }
             });
         });
@@ -276,7 +284,7 @@ public final class SeedResolver {
     private Mono<List<Address>> addresses(Seed seed, Round round) {
         String name = seed.toString();
         if (seed instanceof Seed.Service service) {
-            Mono<List<Address>> hosts = limited(transport.resolveService(service.name()), () -> round.timedOut()
+            Mono<List<Address>> hosts = limited(transport.resolveService(service.name()), () -> round.silent()
                     .add(name));
             return withFallback(name, hosts.flatMap(found -> resolveHosts(found, name, round)), round);
         }
@@ -329,14 +337,14 @@ public final class SeedResolver {
         return withFallback(name, isLive(name, host) ? lookup.doOnNext(round.live()::addAll) : lookup, round);
     }
 
-    /** After a timeout, the name stays timed out until it resolves, or fails with a result that is not cached. */
+    /** After silence, the name stays silent until it resolves, or fails with a result that is not cached. */
     private Mono<List<Address>> resolveName(String name, Address host, Round round) {
-        boolean hasTimedOut = lastEmitted != null && lastEmitted.timedOut().contains(name);
+        boolean wasSilent = lastEmitted != null && lastEmitted.silent().contains(name);
         return limited(names.resolve(host), () -> {
                     names.reset(host);
-                    round.timedOut().add(name);
+                    round.silent().add(name);
                 })
-                .doOnError(error -> hasTimedOut && !names.isRetried(host), error -> round.timedOut()
+                .doOnError(error -> wasSilent && !names.isRetried(host), error -> round.silent()
                         .add(name));
     }
 
@@ -395,5 +403,5 @@ public final class SeedResolver {
             Set<Address> fixed,
             Set<Address> outdated,
             Set<Address> live,
-            Set<String> timedOut) {}
+            Set<String> silent) {}
 }

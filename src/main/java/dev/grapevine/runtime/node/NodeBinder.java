@@ -155,6 +155,7 @@ public final class NodeBinder {
                 config.seedProvider(),
                 register(transport),
                 config.defaultPort(),
+                config.expectedMembers() > 1,
                 transport,
                 config.environment().random(),
                 this::phase);

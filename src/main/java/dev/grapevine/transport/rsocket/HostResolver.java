@@ -36,7 +36,7 @@ final class HostResolver {
     private final EventLoop loop;
     private final String dns;
     private final ThreadPoolExecutor threads;
-    private final FreshLookup fresh = new FreshLookup(host -> List.of(InetAddress.getAllByName(host)));
+    private final FreshLookup fresh = new FreshLookup(SystemLookup.SHARED);
 
     HostResolver(EventLoop loop, String name) {
         this(loop, name, SYSTEM_DNS);
@@ -67,7 +67,7 @@ final class HostResolver {
         if (literal != null && !scoped) {
             return Mono.fromCallable(() -> List.of(InetAddress.getByAddress(host, literal)));
         }
-        return onThreads(host, () -> List.of(InetAddress.getAllByName(host)));
+        return onThreads(host, () -> SystemLookup.SHARED.resolve(host));
     }
 
     /** Like {@link #resolve}, but empty if the JDK may have cached the result for longer than {@code maxAge}. */

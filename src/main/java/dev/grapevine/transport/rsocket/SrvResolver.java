@@ -1,5 +1,6 @@
 package dev.grapevine.transport.rsocket;
 
+import dev.grapevine.internal.UnknownNames;
 import dev.grapevine.membership.Address;
 import java.io.IOException;
 import java.net.UnknownHostException;
@@ -7,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Hashtable;
 import java.util.List;
+import javax.naming.NameNotFoundException;
 import javax.naming.NamingEnumeration;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
@@ -51,7 +53,10 @@ final class SrvResolver {
                 context.close();
             }
         } catch (NamingException e) {
-            UnknownHostException failed = new UnknownHostException("Cannot resolve service " + service + ": " + e);
+            String message = "Cannot resolve service " + service + ": " + e;
+            UnknownHostException failed = e instanceof NameNotFoundException
+                    ? UnknownNames.answer(message)
+                    : new UnknownHostException(message);
             failed.initCause(e);
             throw failed;
         }
@@ -67,7 +72,7 @@ final class SrvResolver {
             }
         }
         if (hosts.isEmpty()) {
-            throw new UnknownHostException("Cannot resolve service " + service
+            throw UnknownNames.answer("Cannot resolve service " + service
                     + ": it has no SRV records. Check the name, which has the form _service._protocol.domain");
         }
         Collections.sort(hosts);

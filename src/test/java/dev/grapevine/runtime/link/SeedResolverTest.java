@@ -53,6 +53,7 @@ class SeedResolverTest {
                         provider,
                         null,
                         7946,
+                        false,
                         new Names(),
                         new SplittableRandom(1),
                         () -> SeedResolver.Phase.READY)

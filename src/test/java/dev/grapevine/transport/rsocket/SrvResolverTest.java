@@ -3,6 +3,7 @@ package dev.grapevine.transport.rsocket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.internal.UnknownNames;
 import dev.grapevine.membership.Address;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -18,6 +19,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Against a server of DNS that speaks the protocol, on loopback. */
 @Tag("real-time")
@@ -76,6 +79,13 @@ class SrvResolverTest {
         assertThatThrownBy(this::lookUp)
                 .isInstanceOf(UnknownHostException.class)
                 .hasMessageContaining("_gossip._tcp.orders.test");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, true", "3, true", "2, false", "5, false"})
+    void noRecordsAndNxdomainAreAnswersButServfailAndRefusedAreNot(int responseCode, boolean isAnswer) {
+        code = responseCode;
+        assertThatThrownBy(this::lookUp).matches(failure -> UnknownNames.isAnswer(failure) == isAnswer);
     }
 
     private void answerAll() {
