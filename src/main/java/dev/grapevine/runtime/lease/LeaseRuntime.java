@@ -36,6 +36,9 @@ import reactor.core.scheduler.Scheduler;
 /** Runs the lease requests of one node on its event loop, and ends them when it stops. Does nothing until it is used. */
 public final class LeaseRuntime {
 
+    /** A run with a fixed delay makes no other run late, so only this duration suggests that it hangs. */
+    public static final Duration LONGEST_DELAYED_RUN = Duration.ofDays(1);
+
     private static final Logger log = LoggerFactory.getLogger(LeaseRuntime.class);
 
     /** The limit of held and waiting requests. */

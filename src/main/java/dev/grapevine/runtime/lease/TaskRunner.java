@@ -318,7 +318,9 @@ final class TaskRunner {
 
     /** Skipped times are reported by the next run, so one that hangs would otherwise go unnoticed. Never terminates. */
     private Mono<Void> warnWhileRunning(TaskRecord run) {
-        Duration first = Collections.max(List.of(Duration.between(run.started(), run.next()), LONG_RUN));
+        Duration first = plan.schedule().countsFromEnd()
+                ? LeaseRuntime.LONGEST_DELAYED_RUN
+                : Collections.max(List.of(Duration.between(run.started(), run.next()), LONG_RUN));
         if (first.toDays() > 31) {
             return Mono.never(); // its multiples would overflow the timer
         }

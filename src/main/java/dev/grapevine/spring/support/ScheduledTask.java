@@ -7,6 +7,7 @@ import dev.grapevine.lease.ScheduledRun;
 import dev.grapevine.lease.ScheduledRun.Status;
 import dev.grapevine.lease.TaskOptions;
 import dev.grapevine.runtime.SystemEnvironment;
+import dev.grapevine.runtime.lease.LeaseRuntime;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
@@ -79,14 +80,24 @@ public final class ScheduledTask {
 
     /** Returns the first planned time that has not been run, which is in the past while the task is held up. */
     public Optional<Instant> nextRun() {
-        Instant from = Objects.requireNonNullElseGet(startedAt, SystemEnvironment.wallClock()::instant);
+        return nextRun(SystemEnvironment.wallClock().instant());
+    }
+
+    public Optional<Instant> nextRun(Instant now) {
+        Instant from = Objects.requireNonNullElse(startedAt, now);
         if (schedule.countsFromEnd()) {
-            // Counts from the start while a run lasts, so that one that hangs becomes overdue.
-            return lastRun()
-                    .map(run -> schedule.next(run.ended().orElse(run.started())))
-                    .orElse(Optional.of(from));
+            return lastRun().map(run -> schedule.next(earliestEnd(run, now))).orElse(Optional.of(from));
         }
         return schedule.next(
                 lastRun().map(ScheduledRun::planned).filter(from::isBefore).orElse(from));
+    }
+
+    /** Follows the clock while a run lasts, until that counts as hanging and the task becomes overdue. */
+    private static Instant earliestEnd(ScheduledRun run, Instant now) {
+        if (run.status() != Status.RUNNING) {
+            return run.ended().orElse(run.started());
+        }
+        Instant limit = run.started().plus(LeaseRuntime.LONGEST_DELAYED_RUN);
+        return now.isBefore(limit) ? now : limit;
     }
 }

@@ -292,12 +292,38 @@ class FixedDelayTest {
     }
 
     @Test
-    void theReportedNextRunCountsFromTheStartOfARunUntilItEnds() {
+    void aLongRunLogsNoWarning() {
+        assertThat(warningsOfAnEndlessRun(ofMinutes(5))).isEmpty();
+    }
+
+    @Test
+    @Tag("full")
+    void aRunThatHangsIsReportedAfterADay() {
+        assertThat(warningsOfAnEndlessRun(Duration.ofHours(25)))
+                .singleElement()
+                .asString()
+                .contains("'task' has been running since");
+    }
+
+    private List<String> warningsOfAnEndlessRun(Duration time) {
+        SimulatedCluster lone = SimulatedCluster.builder().members(1).seed(1).start();
+        lone.node(0)
+                .leases(Replicas.all())
+                .schedule("task", schedule, (lease, due) -> Mono.never())
+                .subscribe();
+        return LogLines.of(TaskRunner.class.getName(), () -> lone.advance(time));
+    }
+
+    @Test
+    void theReportedNextRunIsNotOverdueUntilARunHasLastedADay() {
         ScheduledTask view = new ScheduledTask("task", schedule, options, leases(0), (lease, time) -> Mono.empty());
         start();
         cluster.advance(ofSeconds(1));
         Instant started = view.lastRun().orElseThrow().started();
-        assertThat(view.nextRun()).contains(started.plus(DELAY));
+        Instant hourLater = started.plus(Duration.ofHours(1));
+        Instant dayLater = started.plus(Duration.ofDays(1));
+        assertThat(view.nextRun(hourLater)).contains(hourLater.plus(DELAY));
+        assertThat(view.nextRun(dayLater.plusSeconds(3_600))).contains(dayLater.plus(DELAY));
 
         cluster.advance(RUN);
 
