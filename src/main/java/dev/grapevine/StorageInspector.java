@@ -5,9 +5,9 @@ import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.internal.InternalNames;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.protocol.step.StoredState;
-import dev.grapevine.runtime.store.StoreCatalog;
 import dev.grapevine.runtime.store.StoreType;
 import dev.grapevine.storage.StorageException;
 import dev.grapevine.storage.log.DirectoryReport;
@@ -54,7 +54,7 @@ public final class StorageInspector {
                 }
             }
             String name = TypedValue.name(store.store());
-            String type = StoreCatalog.isInternal(name)
+            String type = InternalNames.isSystemStore(name)
                     ? "internal"
                     : StoreType.labelOf(
                             store.store(), entries.at(0).getValue().winner().value());

@@ -3,6 +3,7 @@ package dev.grapevine.cache;
 import dev.grapevine.Grapevine;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.internal.InternalNames;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Origin;
@@ -99,13 +100,14 @@ public final class SharedCache<K> {
         this.evict = evict;
         this.clear = clear;
         this.registered = registered;
-        this.topic = grapevine.topic("grapevine.cache." + name, Eviction.CODEC);
+        this.topic = grapevine.topic(InternalNames.CACHE_PREFIX + name, Eviction.CODEC);
         this.stats = new CacheStats(name);
         this.publisher = new EvictionPublisher(
                 topic, scheduler, this::isStopped, () -> grapevine.currentState() == JoinState.LEFT, stats, numbers);
         this.evictor = new LocalEvictor<>(scheduler, evict, clear, stats);
         this.tracker = new EvictionTracker(scheduler, this::missed);
-        this.confirmer = new EvictionConfirmer(grapevine, "grapevine.cache." + name, scheduler, publisher::sendPending);
+        this.confirmer =
+                new EvictionConfirmer(grapevine, InternalNames.CACHE_PREFIX + name, scheduler, publisher::sendPending);
     }
 
     /**

@@ -80,8 +80,6 @@ public final class MicrometerTracing implements GrapevineTracing {
     /** {@code ObservationThreadLocalAccessor.KEY}, whose class needs the context-propagation library. */
     private static final String KEY = "micrometer.observation";
 
-    private static final String CACHES = "grapevine.cache.";
-    private static final String INTERNAL_SERVICE = "grapevine.streams";
     private static final PublishConvention PUBLISH = new PublishConvention();
     private static final ProcessConvention PROCESS = new ProcessConvention();
     private static final Logger log = LoggerFactory.getLogger(MicrometerTracing.class);
@@ -159,9 +157,6 @@ public final class MicrometerTracing implements GrapevineTracing {
     }
 
     private TraceSpan start(Destination destination, String operation, ContextView subscriber) {
-        if (isInternal(destination)) {
-            return TraceSpan.NONE;
-        }
         try {
             Observation parent = parent(subscriber);
             PublishContext context = new PublishContext(destination, tags, operation);
@@ -186,9 +181,6 @@ public final class MicrometerTracing implements GrapevineTracing {
 
     @Override
     public TraceSpan startProcess(Destination destination, Headers headers, Supplier<String> id) {
-        if (isInternal(destination)) {
-            return TraceSpan.NONE;
-        }
         // The thread may carry the trace in which the handler was subscribed, which is not the parent.
         try (Observation.Scope ignored = registry.getCurrentObservation() == null
                 ? Observation.Scope.NOOP
@@ -200,11 +192,6 @@ public final class MicrometerTracing implements GrapevineTracing {
             failed(error);
             return headers.isEmpty() ? TraceSpan.NONE : startProcess(destination, Headers.EMPTY, id);
         }
-    }
-
-    private static boolean isInternal(Destination destination) {
-        return destination.name().startsWith(CACHES)
-                || (destination.kind() != Destination.Kind.TOPIC && INTERNAL_SERVICE.equals(destination.name()));
     }
 
     /** The warning names only the class, because the message may quote a received header. */

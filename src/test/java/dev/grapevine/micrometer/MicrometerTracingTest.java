@@ -42,6 +42,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -371,6 +373,24 @@ class MicrometerTracingTest {
         assertThat(handled.asMono().block(TIMEOUT))
                 .isEqualTo(new Envelope<>("tea", Headers.of("traceparent", "span-1")));
         assertThat(ended(ProcessContext.class, 1).get(0).getContextualName()).isEqualTo("process orders.eu");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "grapevine.hibernate, 0",
+        "grapevine.console, 0",
+        "grapevine.streams, 0",
+        "grapevine.cache.users, 0",
+        "vertx.updates, 0",
+        "prices, 1"
+    })
+    void onlyTheApplicationsRequestsAreTraced(String name, int spans) {
+        var service = node.service(name, Codecs.utf8(), Codecs.utf8());
+        service.serve(request -> Mono.just(String.valueOf(registry.getCurrentObservation() != null)))
+                .block(TIMEOUT);
+
+        assertThat(service.request("ada").block(TIMEOUT)).isEqualTo(String.valueOf(spans > 0));
+        assertThat(sends).hasValue(spans);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.frame;
 
+import dev.grapevine.internal.InternalNames;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -45,7 +46,7 @@ public final class PatternIndex {
         }
         String topic = StreamName.topic(stream);
         List<String> found = new ArrayList<>();
-        if (!PatternSyntax.isInternal(topic)) {
+        if (!InternalNames.isHiddenFromPatterns(topic)) {
             root(stream).collect(PatternSyntax.tokens(topic), 0, found);
         }
         return found;

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.frame;
 
+import dev.grapevine.internal.InternalNames;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,12 +51,7 @@ public final class PatternSyntax {
                 return false;
             }
         }
-        return at == topic.length() && !isInternal(topic);
-    }
-
-    /** The topics of shared caches and Spring events have formats of their own, so no pattern matches them. */
-    static boolean isInternal(String topic) {
-        return topic.startsWith("grapevine.cache.") || topic.equals("spring.events") || topic.equals("springCloudBus");
+        return at == topic.length() && !InternalNames.isHiddenFromPatterns(topic);
     }
 
     static String[] tokens(String name) {

@@ -3,10 +3,9 @@ package dev.grapevine.runtime.store;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.internal.InternalNames;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.protocol.jobs.JobFormat;
-import dev.grapevine.protocol.stores.StoreReader;
-import dev.grapevine.protocol.stores.replica.HorizonTable;
 import dev.grapevine.replicated.StoreStats;
 import java.util.Comparator;
 import java.util.List;
@@ -22,18 +21,6 @@ public final class StoreCatalog {
     /** The heap of a store without its entries: its replica, its anti-entropy state, its view and its handle. */
     static final int STORE_BYTES = 4608;
 
-    /** The library's own stores, which are not listed, dropped or refused a write. */
-    private static final List<String> INTERNAL = List.of(
-            JobFormat.STORE,
-            StoreReader.CENSUS,
-            HorizonTable.STORE,
-            "grapevine.responders",
-            "grapevine.subscribers",
-            "grapevine.workers",
-            "grapevine.leases",
-            "vertx.nodes",
-            "vertx.consumers");
-
     private record Stats(String name, String type, long entries, long bytes) implements StoreStats {
 
         Stats plus(Stats other) {
@@ -43,10 +30,6 @@ public final class StoreCatalog {
 
     private final Map<String, Stats> stores = new ConcurrentHashMap<>();
     private final AtomicLong bytes = new AtomicLong();
-
-    public static boolean isInternal(String name) {
-        return INTERNAL.contains(name);
-    }
 
     /** Returns the heap of all stores except that of the jobs, which are counted with their index. */
     public long bytes() {
@@ -87,7 +70,7 @@ public final class StoreCatalog {
         Map<Stats, Stats> merged =
                 new TreeMap<>(Comparator.comparing(Stats::name).thenComparing(Stats::type));
         for (Stats stats : stores.values()) {
-            if (!isInternal(stats.name)) {
+            if (!InternalNames.isSystemStore(stats.name)) {
                 merged.merge(stats, stats, Stats::plus);
             }
         }

@@ -4,6 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.internal.InternalNames;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.replicated.StoreStats;
@@ -40,7 +41,7 @@ public final class StoreDropper {
 
     /** See {@code Grapevine.dropStore}. */
     public Mono<Boolean> drop(String name) {
-        if (StoreCatalog.isInternal(name)) {
+        if (InternalNames.isSystemStore(name)) {
             return Mono.error(new IllegalArgumentException("Cannot drop '" + name + "': it is an internal store"));
         }
         return ingress.inTurn(WriteScope.READ, () -> ingress.onEventLoop(Mono.fromRunnable(views::weighAll)))

@@ -3,6 +3,7 @@ package dev.grapevine.protocol.stores.readiness;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.internal.InternalNames;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Time;
@@ -39,7 +40,7 @@ final class EarlyRemovals {
         removedAt.remove(slot);
         if (write.value() == null
                 && removedAt.size() < MAX_KEYS
-                && !TypedValue.name(slot.store).startsWith("grapevine.")) {
+                && !InternalNames.isInternal(TypedValue.name(slot.store))) {
             removedAt.put(slot, now.wallMillis());
         }
     }
