@@ -2,6 +2,7 @@ package dev.grapevine;
 
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.internal.InternalNames;
 import dev.grapevine.lease.HeldLease;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.limit.BucketStore;
@@ -107,7 +108,7 @@ final class DefaultGrapevine implements Grapevine {
         this.backups = new BackupWriter(node);
         this.dataTypes = new DataTypeFactory(node);
         this.dropper = new StoreDropper(views.stores(), node.ingress());
-        this.leases = new LeaseRuntime(new LeaseNodeAdapter(node, dataTypes, this::ready));
+        this.leases = new LeaseRuntime(new LeaseNodeAdapter(node, dataTypes, this::announced));
         this.joiner = new NodeJoiner(node);
         this.buckets = new BucketRuntime(
                 new BucketNodeAdapter(node, Mono.defer(this::synced)), config.rateLimitMemory(), node.observer());
@@ -127,6 +128,10 @@ final class DefaultGrapevine implements Grapevine {
 
     @Override
     public Mono<Void> ready() {
+        return announced().doFirst(status.reminder()::readyWaits);
+    }
+
+    private Mono<Void> announced() {
         return synced().then(buckets.announced()).then(calls.announced());
     }
 
@@ -281,7 +286,8 @@ final class DefaultGrapevine implements Grapevine {
     @Override
     @Deprecated
     public <T> Topic<T> topic(String name, Codec<T> codec, Order order) {
-        return TracedTopic.of(handles.topic(name, codec, order == Order.CAUSAL), tracing);
+        Topic<T> topic = handles.topic(name, codec, order == Order.CAUSAL);
+        return InternalNames.isInternalTopic(name) ? topic : TracedTopic.of(topic, tracing);
     }
 
     @Override
@@ -293,7 +299,7 @@ final class DefaultGrapevine implements Grapevine {
     @SuppressWarnings("deprecation") // the released return type
     public <Q, R> Service<Q, R> service(String name, Codec<Q> requests, Codec<R> replies) {
         HandleRegistry.checkName("service", name);
-        return calls.service(name, requests, replies, tracing);
+        return calls.service(name, requests, replies, InternalNames.isInternal(name) ? GrapevineTracing.NONE : tracing);
     }
 
     @Override

@@ -48,6 +48,17 @@ public final class HybridClock {
     }
 
     /**
+     * Sets the clock back for an event that happened before the first one that it has issued or observed.
+     *
+     * @param wallMillis the wall-clock time of that event, in milliseconds since 1970
+     */
+    public void rewind(long wallMillis) {
+        if (last.millis() > wallMillis) {
+            last = new HybridTimestamp(wallMillis, 0);
+        }
+    }
+
+    /**
      * Observes another member's timestamp, so that every later timestamp of this clock is greater. This is not an event
      * in itself: the increment of the paper's receive rule is deferred to the next {@link #now}.
      *

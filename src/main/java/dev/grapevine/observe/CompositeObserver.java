@@ -180,6 +180,11 @@ final class CompositeObserver implements GrapevineObserver {
     }
 
     @Override
+    public void writtenBeforeStart(String store) {
+        each(observer -> observer.writtenBeforeStart(store));
+    }
+
+    @Override
     public void jobEnded(String queue, CallOutcome outcome, long nanos) {
         each(observer -> observer.jobEnded(queue, outcome, nanos));
     }

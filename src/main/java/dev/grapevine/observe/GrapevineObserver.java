@@ -228,6 +228,13 @@ public interface GrapevineObserver {
     default void bucketEvicted() {}
 
     /**
+     * Called on the caller's thread for each write before the node is bound, except those of presence.
+     *
+     * @param store the name of the map or other data type
+     */
+    default void writtenBeforeStart(String store) {}
+
+    /**
      * Called when a job that this member sent has ended.
      *
      * @param queue the name of the queue

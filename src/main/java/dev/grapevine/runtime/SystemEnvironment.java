@@ -3,6 +3,8 @@ package dev.grapevine.runtime;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.SplittableRandom;
+import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * Creates the production {@link Environment} from the system clocks, system randomness and real threads. No other class
@@ -30,6 +32,11 @@ public final class SystemEnvironment {
                 System::nanoTime,
                 System::currentTimeMillis,
                 new SplittableRandom(SEEDS.nextLong()));
+    }
+
+    /** Creates a daemon thread for timers that are set while a node has no event loop. The caller disposes it. */
+    public static Scheduler timer(String threadPrefix) {
+        return Schedulers.newSingle(threadPrefix + "-timer", true);
     }
 
     /** {@return the system's wall clock, for code that has no node's environment} */

@@ -12,6 +12,7 @@ import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.PendingSends;
 import dev.grapevine.spring.support.TransactionTracker;
 import dev.grapevine.spring.support.UnquotingBindHandler;
+import java.util.stream.Stream;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -93,7 +94,8 @@ public class GrapevineAutoConfiguration {
             ObjectProvider<ServiceSeeds.Registry> registry,
             BeanFactory beans) {
         GrapevineObserver observer =
-                GrapevineObserver.composite(observers.orderedStream().toList());
+                GrapevineObserver.composite(Stream.concat(observers.orderedStream(), Stream.of(new EarlyWriteWarning()))
+                        .toList());
         NodeFactory factory = new NodeFactory(properties, environment, tls.toTls(bundles, rules), registry, beans);
         GrapevineTracing traces = tracing.getIfAvailable(() -> GrapevineTracing.NONE);
         return new RestartableGrapevine(

@@ -27,8 +27,8 @@ import reactor.core.publisher.Mono;
  * <p>The auto-configuration stops the node only after Spring's executors, whose tasks can still enqueue, publish and
  * write.
  *
- * <p>A map write before the node binds, as in a {@code PostConstruct} method, completes immediately. With
- * {@code grapevine.storage.sync=always}, such a write fails.
+ * <p>A map write before the node binds, as in a {@code PostConstruct} method, completes immediately, and
+ * the first logs a warning. With {@code grapevine.storage.sync=always}, such a write fails.
  */
 public final class GrapevineLifecycle implements SmartLifecycle {
 

@@ -36,6 +36,7 @@ final class CallGateway {
     final TaskDispatcher signals;
 
     private final CommandQueue commands;
+    private final Runnable onEarlyCall;
     private final AtomicLong lastId = new AtomicLong();
 
     /** Holds {@link CallCommand}s and {@link PendingCall}s. */
@@ -53,7 +54,8 @@ final class CallGateway {
     private volatile @Nullable Scheduler eventLoop;
     private volatile boolean isClosed;
 
-    CallGateway(CommandQueue commands, TaskDispatcher signals) {
+    CallGateway(CommandQueue commands, Runnable onEarlyCall, TaskDispatcher signals) {
+        this.onEarlyCall = onEarlyCall;
         this.commands = commands;
         this.signals = signals;
     }
@@ -84,6 +86,13 @@ final class CallGateway {
     }
 
     void submit(PendingCall call) {
+        if (eventLoop == null) {
+            onEarlyCall.run();
+        }
+        enqueue(call);
+    }
+
+    private void enqueue(PendingCall call) {
         queue.add(call);
         scheduleDrain();
     }
@@ -212,7 +221,7 @@ final class CallGateway {
 
     /** Submits a command. The listener receives its terminal event like {@link PendingCall#end}. */
     void submit(long id, CallCommand command, Consumer<CallEvent.Terminal> listener) {
-        submit(new PendingCall(id) {
+        enqueue(new PendingCall(id) {
             @Override
             CallCommand command() {
                 return command;

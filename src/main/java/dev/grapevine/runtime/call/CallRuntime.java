@@ -66,12 +66,14 @@ public final class CallRuntime {
     /**
      * Creates the runtime of a node that is not bound yet.
      *
+     * @param onEarlyCall called for each request or job that waits for the bind
      * @param threads runs the handlers and the signals to callers
      * @param node supplies the prefix of the node's log lines
      */
     public CallRuntime(
             Lifecycle lifecycle,
             CommandQueue commands,
+            Runnable onEarlyCall,
             Scheduler threads,
             LongSupplier nanos,
             GrapevineObserver observer,
@@ -80,7 +82,7 @@ public final class CallRuntime {
             long maxJobBytes,
             int maxPayloadBytes) {
         this.threads = threads;
-        this.gateway = new CallGateway(commands, new TaskDispatcher(threads, MAX_SIGNAL_THREADS));
+        this.gateway = new CallGateway(commands, onEarlyCall, new TaskDispatcher(threads, MAX_SIGNAL_THREADS));
         this.context = new CallContext(
                 gateway,
                 new DeadLetterDelivery(gateway.signals, nanos),

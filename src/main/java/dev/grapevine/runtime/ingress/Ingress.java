@@ -4,6 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.internal.Durations;
+import dev.grapevine.internal.InternalNames;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
@@ -29,6 +30,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -48,9 +50,12 @@ import reactor.core.scheduler.Schedulers;
  * never runs on the event loop and a slow subscriber cannot delay a call.
  *
  * <p>Writes and messages from before the bind are each applied in arrival order. Such a write completes immediately,
- * because its caller may be the one that starts the node.
+ * because its caller may be the one that starts the node. It keeps the time of its call, so that it loses to what other
+ * members write before this one starts.
  */
 public final class Ingress implements PublishIngress, WriteIngress {
+
+    private record Buffered(PendingWrite write, long wallMillis) {}
 
     /** The stages behind the gate, which exist once the node is bound. */
     private record Stages(AdmissionController admission, PublishQueue publishes, WriteQueue writes) {}
@@ -80,7 +85,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
     private final Set<MonoSink<Stages>> awaitingBind = new LinkedHashSet<>();
 
     /** Writes whose calls have completed. They are applied ahead of all {@link #awaitingBind}. */
-    private final List<PendingWrite> bufferedWrites = new ArrayList<>();
+    private final List<Buffered> bufferedWrites = new ArrayList<>();
 
     private final AtomicLong bufferedBytes = new AtomicLong();
 
@@ -89,6 +94,8 @@ public final class Ingress implements PublishIngress, WriteIngress {
     private volatile boolean closed;
     private volatile Mono<Void> joined = Mono.empty();
     private volatile Runnable earlyJoin = () -> {};
+    private volatile Runnable earlyWait = () -> {};
+    private volatile Consumer<String> earlyWrite = store -> {};
 
     /**
      * Creates a gate that holds calls until {@link #open}. Normal, critical and throttled publish calls, and writes,
@@ -132,7 +139,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
         admission.connect(commands, completer);
         WriteQueue writes = new WriteQueue(commands, admission, barrier, answers);
         Stages opened = new Stages(admission, new PublishQueue(admission, completer, stopping), writes);
-        List<PendingWrite> buffered;
+        List<Buffered> buffered;
         synchronized (lock) {
             buffered = takeBufferedWrites();
             // Before the stages become visible, so that a concurrent call queues behind those that waited.
@@ -140,7 +147,13 @@ public final class Ingress implements PublishIngress, WriteIngress {
             awaitingBind.clear();
             stages = opened;
         }
-        buffered.forEach(write -> commands.accept(write.input()));
+        buffered.forEach(early -> commands.accept(new Input.Backdated(early.write.input(), early.wallMillis)));
+    }
+
+    /** Reports the calls that wait for the bind, and the application's stores that are written before it. */
+    public void reportEarlyCalls(Runnable onWait, Consumer<String> onWrite) {
+        earlyWait = onWait;
+        earlyWrite = onWrite;
     }
 
     /** Makes the calls that wait for the bind wait for the sync too. Their callers cannot be those that start the node. */
@@ -461,6 +474,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
                 call.success(open);
             } else {
                 awaitingBind.add(call);
+                earlyWait.run();
                 call.onCancel(() -> {
                     synchronized (lock) {
                         awaitingBind.remove(call);
@@ -488,10 +502,14 @@ public final class Ingress implements PublishIngress, WriteIngress {
                 throw new IllegalStateException(
                         "Cannot buffer more than " + exceeded + " before the node is started; start it first");
             }
-            bufferedWrites.add(write);
+            bufferedWrites.add(new Buffered(write, environment.wallMillis().getAsLong()));
             bufferedBytes.addAndGet(write.weight());
-            return true;
         }
+        String store = TypedValue.name(write.store());
+        if (!isPresence(write.input()) && !InternalNames.isInternal(store)) {
+            earlyWrite.accept(store);
+        }
+        return true;
     }
 
     private static boolean isPresence(Input input) {
@@ -501,10 +519,10 @@ public final class Ingress implements PublishIngress, WriteIngress {
                 && TypedValue.isPresence(write.value());
     }
 
-    private List<PendingWrite> takeBufferedWrites() {
-        List<PendingWrite> taken = List.copyOf(bufferedWrites);
+    private List<Buffered> takeBufferedWrites() {
+        List<Buffered> taken = List.copyOf(bufferedWrites);
         bufferedWrites.clear();
-        taken.forEach(write -> writeCalls.release(write.length()));
+        taken.forEach(early -> writeCalls.release(early.write.length()));
         return taken;
     }
 }

@@ -73,7 +73,13 @@ public record NodeComponents(
         NodeStorage storage = new NodeStorage(config.disk(), config.sync(), config.cluster(), environment, observer);
         Ingress ingress = new Ingress(MAX_CALLS, MAX_CALL_BYTES, commands, config.settings(), environment, storage);
         StateBudget budget = budget(config, views.stores().catalog(), ingress, observer);
-        NodeStatus status = new NodeStatus(environment.lifecycle());
+        StartReminder reminder =
+                new StartReminder(config.cluster(), () -> SystemEnvironment.timer("grapevine-" + config.cluster()));
+        if (isSimulated) {
+            reminder.dismiss(); // its timer runs in real time
+        }
+        ingress.reportEarlyCalls(reminder::callWaits, observer::writtenBeforeStart);
+        NodeStatus status = new NodeStatus(environment.lifecycle(), reminder);
         return new NodeComponents(
                 config,
                 status,
@@ -92,6 +98,7 @@ public record NodeComponents(
                 new CallRuntime(
                         status.lifecycle(),
                         commands,
+                        reminder::callWaits,
                         callThreads(config),
                         environment.nanos(),
                         observer,

@@ -21,6 +21,7 @@ public final class NodeStatus {
 
     private final Lifecycle lifecycle = new Lifecycle();
     private final Scheduler signals;
+    private final StartReminder reminder;
     private final Sinks.Empty<Void> joined = Sinks.empty();
     private final Sinks.Empty<Void> stopping = Sinks.empty();
     private @Nullable Mono<BoundResources> binding;
@@ -28,8 +29,13 @@ public final class NodeStatus {
     private volatile @Nullable BoundResources bound;
 
     /** Creates the status of a new node whose lifecycle calls complete on the given scheduler. */
-    NodeStatus(Scheduler signals) {
+    NodeStatus(Scheduler signals, StartReminder reminder) {
         this.signals = signals;
+        this.reminder = reminder;
+    }
+
+    public StartReminder reminder() {
+        return reminder;
     }
 
     public NodeState state() {
@@ -82,6 +88,7 @@ public final class NodeStatus {
         if (lifecycle.hasReached(Phase.STOPPED)) {
             return Mono.error(StoppedErrors.create());
         }
+        reminder.dismiss();
         Mono<BoundResources> current = binding;
         if (current == null) {
             current = Mono.defer(bind).doOnError(error -> clearBinding()).cache();
@@ -129,6 +136,7 @@ public final class NodeStatus {
 
     /** Begins the stop. Returns false if the node was never bound, and is therefore stopped now. */
     synchronized boolean requestStop() {
+        reminder.dismiss();
         lifecycle.enter(bound == null ? Phase.STOPPED : Phase.LEAVING);
         return bound != null;
     }

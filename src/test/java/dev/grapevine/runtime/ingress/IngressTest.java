@@ -220,8 +220,8 @@ class IngressTest {
         assertThat(accepted)
                 .containsExactlyInAnyOrder(
                         new Input.Publish("t", List.of(PAYLOAD)),
-                        new Input.Write("m", PAYLOAD, PAYLOAD),
-                        new Input.Write("m", PAYLOAD, null),
+                        new Input.Backdated(new Input.Write("m", PAYLOAD, PAYLOAD), 0),
+                        new Input.Backdated(new Input.Write("m", PAYLOAD, null), 0),
                         new Input.Publish("t", List.of(Bytes.utf8("y"))));
     }
 
@@ -502,7 +502,8 @@ class IngressTest {
         withoutRoom().advanceTime();
         assertThat(accepted)
                 .containsExactly(
-                        new Input.Write("m", Bytes.utf8("b"), PAYLOAD), new Input.Write("m", Bytes.utf8("a"), null));
+                        new Input.Backdated(new Input.Write("m", Bytes.utf8("b"), PAYLOAD), 0),
+                        new Input.Backdated(new Input.Write("m", Bytes.utf8("a"), null), 0));
     }
 
     @Test

@@ -55,6 +55,7 @@ class WriteSessionTest {
 
     WriteSessionTest() {
         commands.flux()
+                .map(input -> input instanceof Input.Backdated early ? early.write() : input)
                 .flatMapIterable(
                         input -> input instanceof Input.Writes all ? all.writes() : List.of((Input.Write) input))
                 .subscribe(write -> applied.add(Integer.valueOf(write.key().utf8())));
