@@ -38,7 +38,13 @@ public enum GoldenDirectory {
     RELEASE_0_5("release-0.5.0"),
 
     /** HTTP sessions, written by 52302d42: two logins, a guest and two logouts, on three members within the first second. */
-    RELEASE_0_6("release-0.6.0");
+    RELEASE_0_6("release-0.6.0"),
+
+    /**
+     * The ends and failures of task runs, and the errors of retrying jobs, written by 8a5e89d1 on three members. The
+     * directory was copied at 00:31:00, while another member ran a task.
+     */
+    RELEASE_0_7("release-0.7.0");
 
     private final String folder;
 
