@@ -69,9 +69,6 @@ final class AntiEntropyWire {
             writeChunk(out, chunk);
         } else if (frame instanceof InventoryQuery query) {
             out.writeLong(query.emptiedSum());
-            if (query.readsIdleSummaries()) {
-                out.writeBoolean(true);
-            }
         } else if (frame instanceof IdleSummary summary) {
             writeIdleSummary(out, summary);
         } else if (frame instanceof Inventory page) {
@@ -238,8 +235,7 @@ final class AntiEntropyWire {
     }
 
     static InventoryQuery readInventoryQuery(WireReader in) {
-        return new InventoryQuery(
-                ValueWire.readName(in), in.readLong("sum"), in.remaining() > 0 && in.readBoolean("reads summaries"));
+        return new InventoryQuery(ValueWire.readName(in), in.readLong("sum"));
     }
 
     private static void writeIdleSummary(WireWriter out, IdleSummary summary) {

@@ -178,6 +178,14 @@ class GoldenFramesTest {
     }
 
     @Test
+    void theFlagThatEarlierReleasesAppendToAnInventoryQueryIsSkipped() throws IOException {
+        String hex = Files.readString(FILES.resolve("inventory-query-with-summaries.hex"));
+
+        assertThat(codec.decode(Unpooled.wrappedBuffer(ByteBufUtil.decodeHexDump(hex.replaceAll("\\s", "")))))
+                .isEqualTo(new Decoded(List.of(new InventoryQuery("flags", -2)), 0));
+    }
+
+    @Test
     void helloIsWrittenAndReadAsInItsFile() throws IOException {
         Hello hello = new Hello("orders", 1, 3, MEMBER);
         ByteBuf wire = HelloCodec.encode(hello, UnpooledByteBufAllocator.DEFAULT);
@@ -291,7 +299,7 @@ class GoldenFramesTest {
                 new StateRequest("flags", -9, new Cursor(Bytes.utf8("d"), new Dot(B, 3))),
                 new AppliedQuery("flags", 9, new Dot(A, 12)),
                 new Applied("flags", 9, CONTEXT),
-                new InventoryQuery("flags", -2, false),
+                new InventoryQuery("flags", -2),
                 new IdleSummary("flags", "users", List.of("jobs"), -2, true),
                 new Inventory("flags", "users", true, 3, List.of(new Inventory.Item("flags", CONTEXT, 7))),
                 new StateOffer("flags"),
@@ -322,7 +330,6 @@ class GoldenFramesTest {
         frames.put(
                 "stream-digest-with-uptime",
                 List.of(new StreamDigest(List.of(new StreamState(A, "chat", 3, 1, 2)), 1_500)));
-        frames.put("inventory-query-with-summaries", List.of(new InventoryQuery("flags", -2, true)));
         frames.put("store-digest-with-sum", List.of(new StoreDigest("flags", CONTEXT, false, -2L)));
         frames.put("state-request-for-chunks", List.of(new StateRequest("flags", -9, null, 16)));
         CausalContext forgetful = new CausalContext(

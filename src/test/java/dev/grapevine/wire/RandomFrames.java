@@ -129,7 +129,7 @@ final class RandomFrames {
                 () -> new AntiEntropyFrame.StateRequest(name(), random.nextLong(), cursor(), 2 + random.nextInt(99)),
                 () -> new AntiEntropyFrame.AppliedQuery(name(), number(), random.nextBoolean() ? dot() : null, -1),
                 () -> new AntiEntropyFrame.Applied(name(), number(), context(), random.nextBoolean(), true, true),
-                () -> new AntiEntropyFrame.InventoryQuery(name(), random.nextLong(), random.nextBoolean()),
+                () -> new AntiEntropyFrame.InventoryQuery(name(), random.nextLong()),
                 () -> new AntiEntropyFrame.IdleSummary(
                         name(), name(), List.of(name(), name()), random.nextLong(), random.nextBoolean()),
                 () -> new AntiEntropyFrame.Inventory(

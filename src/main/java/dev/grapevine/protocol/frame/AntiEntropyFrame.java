@@ -410,9 +410,8 @@ public sealed interface AntiEntropyFrame extends Frame
      *
      * @param store the smallest name wanted
      * @param emptiedSum a hash of the sender's emptied stores; a receiver with the same hash omits its own
-     * @param readsIdleSummaries sent as true and ignored; without it, 0.6.0 sends no {@link IdleSummary}
      */
-    record InventoryQuery(String store, long emptiedSum, boolean readsIdleSummaries) implements AntiEntropyFrame {
+    record InventoryQuery(String store, long emptiedSum) implements AntiEntropyFrame {
         /** Sorts before or equal to every name. */
         public static final String FIRST = "\0";
 

@@ -154,7 +154,7 @@ class AntiEntropyCoreTest {
 
     @Test
     void aNewLinkIsToldWhatWasAppliedAndWhoLacksItAsks() {
-        Effect inventory = new Effect.Send(PEER, Lane.DATA, new InventoryQuery(InventoryQuery.FIRST, 0, true));
+        Effect inventory = new Effect.Send(PEER, Lane.DATA, new InventoryQuery(InventoryQuery.FIRST, 0));
         at.write("k", "v");
         assertThat(at.linkUp(PEER))
                 .containsExactly(new Effect.Send(PEER, Lane.DATA, tells(Map.of(SELF, 1L))), inventory);
