@@ -1129,10 +1129,6 @@
               <include>dev.grapevine.transport.rsocket.RSocketTransport</include>
               <include>dev.grapevine.wire.Hello</include>
             </includes>
-            <excludes>
-              <!-- A new annotation element with a default is compatible, but japicmp sees an abstract method. -->
-              <exclude>dev.grapevine.spring.handler.GrapevineScheduled#fixedDelay()</exclude>
-            </excludes>
             <includeExclusively>true</includeExclusively>
             <onlyModified>true</onlyModified>
             <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
