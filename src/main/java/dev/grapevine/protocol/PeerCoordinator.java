@@ -48,7 +48,7 @@ final class PeerCoordinator implements RelayRouter.Listener {
         return peers;
     }
 
-    /** Returns whether a peer is unknown and its link was refused, as while its predecessor still holds its address. */
+    /** Returns whether a peer is absent and its link was refused, as while its predecessor still holds its address. */
     boolean isRefused(Origin peer) {
         return peers.isRefused(peer);
     }
@@ -65,8 +65,9 @@ final class PeerCoordinator implements RelayRouter.Listener {
                 .starts()
                 .estimate(peer, cores.topics.hasSilentMembers() || cores.tailLoss.hasJustRefuted(now.nanos()), now);
         Long hiddenSince = cores.topics.starts().hiddenSince(peer, peers.status(peer) == null, now);
-        if (!cores.swim.linkUp(up.peer(), up.dialled() != null, now, cores.fromSwim) && peers.status(peer) == null) {
+        if (!cores.swim.linkUp(up.peer(), up.dialled() != null, now, cores.fromSwim) && !peers.isPresent(peer)) {
             peers.markRefused(peer);
+            cores.tailLoss.refused(peer, now.nanos());
         }
         Long startedAt = cores.topics.starts().startOf(peer);
         if (startedAt != null) {

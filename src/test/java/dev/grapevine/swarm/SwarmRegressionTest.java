@@ -222,6 +222,23 @@ class SwarmRegressionTest {
                 .fault(FULL_DISK, 15856, 20306, 1));
     }
 
+    @Test
+    void aMemberThatWasDeployedDuringAPauseRetransmitsOnceItIsAdmitted() {
+        verify(plan(990682L, 6, BACKPRESSURE)
+                .fault(PAUSE, 20892, 22265, 0)
+                .fault(FORGET_CONNECTIONS, 30873, 2127, 0)
+                .fault(DEPLOY, 24189, 6614, 5));
+    }
+
+    @Test
+    void aMemberThatWasDeclaredDeadAndThenRefusedRetransmitsOnceItIsAdmitted() {
+        verify(plan(48L, 4, TOPICS)
+                .fault(PAUSE, 9192, 24000, 0)
+                .fault(FORGET_CONNECTIONS, 19229, 0, 0)
+                .fault(DEPLOY, 10358, 0, 3)
+                .fault(PARTITION, 21212, 12500, 3));
+    }
+
     private static void verify(Plan plan) {
         assertThat(new SwarmRun(plan).execute().audit.violations).isEmpty();
     }
