@@ -67,7 +67,6 @@ final class PeerCoordinator implements RelayRouter.Listener {
         Long hiddenSince = cores.topics.starts().hiddenSince(peer, peers.status(peer) == null, now);
         if (!cores.swim.linkUp(up.peer(), up.dialled() != null, now, cores.fromSwim) && !peers.isPresent(peer)) {
             peers.markRefused(peer);
-            cores.tailLoss.refused(peer, now.nanos());
         }
         Long startedAt = cores.topics.starts().startOf(peer);
         if (startedAt != null) {
@@ -99,6 +98,7 @@ final class PeerCoordinator implements RelayRouter.Listener {
     void linkDown(Input.LinkDown down, Time now) {
         Origin peer = down.peer();
         boolean wasOnlyPath = peers.isLinked(peer) && !peers.isRelayed(peer);
+        boolean wasRefused = peers.isRefused(peer);
         peers.unlink(peer);
         cores.relays.linkDown(peer, now);
         if (!cores.overlay.isPartial()) { // in partial-view mode links come and go, and other neighbours repair losses
@@ -135,7 +135,7 @@ final class PeerCoordinator implements RelayRouter.Listener {
             boolean wentSilent =
                     member == null && (peers.status(peer) == MemberStatus.DEAD || cause == LinkLoss.SILENT);
             memberGone(peer, now);
-            cores.tailLoss.closed(peer, wentSilent, wasOnlyPath, cores.overlay.isPartial(), now.nanos());
+            cores.tailLoss.closed(peer, wentSilent, wasOnlyPath, wasRefused, cores.overlay.isPartial(), now.nanos());
         }
     }
 
@@ -191,7 +191,7 @@ final class PeerCoordinator implements RelayRouter.Listener {
         if (!peers.isPresent(peer) && peers.status(peer) != MemberStatus.DEAD) {
             stopMonitoring(peer);
             memberGone(peer, now);
-            cores.tailLoss.closed(peer, false, true, cores.overlay.isPartial(), now.nanos());
+            cores.tailLoss.closed(peer, false, true, false, cores.overlay.isPartial(), now.nanos());
         }
     }
 

@@ -96,6 +96,7 @@ class CompositeObserverTest {
         observer.backlogChanged(1, 164);
         observer.permitsRequested("logins", true);
         observer.bucketEvicted();
+        observer.writtenBeforeStart("m");
         observer.requestEnded("prices", CallOutcome.SUCCESS, 1);
         observer.jobEnded("mails", CallOutcome.SUCCESS, 1);
         observer.jobRetried("mails");

@@ -75,6 +75,7 @@ class NodeLoopTest {
                     Tuning.class,
                     new Tuning(3, 0, Duration.ZERO, 0, PACE, PACE, TopicPace.of(PACE.interval(), PACE.interval()))),
             Map.entry(Frame.class, new Publications(SELF.origin(), "name", 1, List.of(Bytes.utf8("bytes")))),
+            Map.entry(Input.class, new Input.Write("name", Bytes.EMPTY, null)),
             Map.entry(IntConsumer.class, (IntConsumer) count -> {}),
             Map.entry(IntUnaryOperator.class, IntUnaryOperator.identity()),
             Map.entry(Input.Update.Decision.class, (Input.Update.Decision) entries -> List.of()));
