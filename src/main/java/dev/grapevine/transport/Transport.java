@@ -1,5 +1,6 @@
 package dev.grapevine.transport;
 
+import dev.grapevine.internal.UnknownNames;
 import dev.grapevine.membership.Address;
 import java.time.Duration;
 import java.util.List;
@@ -58,6 +59,18 @@ public interface Transport {
      */
     default Mono<List<Address>> resolveFresh(Address host, Duration maxAge) {
         return resolve(host);
+    }
+
+    /**
+     * Tests whether a lookup has failed because the name does not exist, as opposed to a name server that gave no answer.
+     *
+     * @param host the host whose lookup has failed
+     * @param failure the error of {@link #resolve} or {@link #resolveFresh}
+     * @return a {@code Mono} that emits the answer; by default, whether the failure is an
+     *     {@link java.net.UnknownHostException} with the system resolver's text for an unknown name
+     */
+    default Mono<Boolean> isUnknownName(Address host, Throwable failure) {
+        return Mono.just(UnknownNames.isAnswer(failure));
     }
 
     /**

@@ -26,6 +26,7 @@ final class NamedCluster implements AutoCloseable {
     final ProcessCluster processes = new ProcessCluster();
     private final Path records;
     private final Path resolver;
+    private final Path sources;
     private Process nameServer;
     private BufferedReader dnsLog;
     private boolean isServing = true;
@@ -34,6 +35,8 @@ final class NamedCluster implements AutoCloseable {
         this.network = network;
         records = Files.writeString(directory.resolve("hosts"), "");
         resolver = Files.writeString(directory.resolve("resolv.conf"), "nameserver " + host(HOSTS) + "\n");
+        // With a source after DNS, as on RHEL, the system's resolver reports SERVFAIL as an unknown name.
+        sources = Files.writeString(directory.resolve("nsswitch.conf"), "hosts: dns files\n");
         serveRecords();
     }
 
@@ -124,10 +127,15 @@ final class NamedCluster implements AutoCloseable {
         network.healLink(0);
     }
 
-    /** The mount is private to the process, because {@code ip netns exec} gives it a mount namespace. */
+    /** The mounts are private to the process, because {@code ip netns exec} gives it a mount namespace. */
     MemberProcess launch(int host, Map<String, String> properties) throws IOException {
         List<String> prefix = new ArrayList<>(network.prefix(host));
-        prefix.addAll(List.of("sh", "-c", "mount --bind \"$0\" /etc/resolv.conf && exec \"$@\"", resolver.toString()));
+        prefix.addAll(List.of(
+                "sh",
+                "-c",
+                "mount --bind \"$0\" /etc/resolv.conf && mount --bind \"$1\" /etc/nsswitch.conf && shift && exec \"$@\"",
+                resolver.toString(),
+                sources.toString()));
         return processes.launch("m" + host, "0.0.0.0:7946", List.of(SEED), properties, prefix);
     }
 

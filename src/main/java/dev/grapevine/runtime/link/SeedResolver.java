@@ -15,6 +15,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
@@ -251,15 +252,25 @@ public final class SeedResolver {
                 .then();
     }
 
-    /** Applies the timeout, and calls back if the lookup fails without showing that no cluster is running. */
     private <T> Mono<T> limited(Mono<T> lookup, Runnable onSilence) {
+        return limited(lookup, error -> Mono.just(UnknownNames.isAnswer(error)), onSilence);
+    }
+
+    /** Applies the timeout, and calls back if the lookup fails without showing that no cluster is running. */
+    private <T> Mono<T> limited(Mono<T> lookup, Function<Throwable, Mono<Boolean>> isUnknownName, Runnable onSilence) {
         return Mono.defer(() -> {
             long start = transport.scheduler().now(TimeUnit.NANOSECONDS);
-            return lookup.timeout(TIMEOUT, transport.scheduler()).doOnError(error -> {
-                long elapsed = transport.scheduler().now(TimeUnit.NANOSECONDS) - start;
-                if (elapsed >= RESOLVER_TIMEOUT.toNanos() || (expectsPeers && !UnknownNames.isAnswer(error))) {
-                    onSilence.run();
-                }
+            return lookup.timeout(TIMEOUT, transport.scheduler()).onErrorResume(error -> {
+                boolean isQuick = transport.scheduler().now(TimeUnit.NANOSECONDS) - start < RESOLVER_TIMEOUT.toNanos();
+                Mono<Boolean> isAnswer = isQuick && expectsPeers
+                        ? isUnknownName
+                                .apply(error)
+                                .timeout(TIMEOUT, transport.scheduler())
+                                .onErrorReturn(false)
+                        : Mono.just(isQuick);
+                return isAnswer.filter(answered -> !answered)
+                        .doOnNext(silent -> onSilence.run())
+                        .then(Mono.error(error));
             });
         });
     }
@@ -340,7 +351,7 @@ public final class SeedResolver {
     /** After silence, the name stays silent until it resolves, or fails with a result that is not cached. */
     private Mono<List<Address>> resolveName(String name, Address host, Round round) {
         boolean wasSilent = lastEmitted != null && lastEmitted.silent().contains(name);
-        return limited(names.resolve(host), () -> {
+        return limited(names.resolve(host), error -> transport.isUnknownName(host, error), () -> {
                     names.reset(host);
                     round.silent().add(name);
                 })

@@ -6,6 +6,7 @@ import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.UnknownHostException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -33,10 +34,12 @@ final class HostResolver {
     /** The JNDI provider URL for the system's DNS servers. */
     private static final String SYSTEM_DNS = "dns:";
 
+    private static final Path RESOLV_CONF = Path.of("/etc/resolv.conf");
+
     private final EventLoop loop;
     private final String dns;
     private final ThreadPoolExecutor threads;
-    private final FreshLookup fresh = new FreshLookup(SystemLookup.SHARED);
+    private final FreshLookup fresh = new FreshLookup(host -> List.of(InetAddress.getAllByName(host)));
 
     HostResolver(EventLoop loop, String name) {
         this(loop, name, SYSTEM_DNS);
@@ -67,7 +70,7 @@ final class HostResolver {
         if (literal != null && !scoped) {
             return Mono.fromCallable(() -> List.of(InetAddress.getByAddress(host, literal)));
         }
-        return onThreads(host, () -> SystemLookup.SHARED.resolve(host));
+        return onThreads(host, () -> List.of(InetAddress.getAllByName(host)));
     }
 
     /** Like {@link #resolve}, but empty if the JDK may have cached the result for longer than {@code maxAge}. */
@@ -75,6 +78,15 @@ final class HostResolver {
         return NetUtil.createByteArrayFromIpAddressString(host) != null
                 ? resolve(host)
                 : onThreads(host, () -> fresh.lookUp(host, maxAge)).filter(found -> !found.isEmpty());
+    }
+
+    /** Asks the name servers whether a name does not exist. Empty if this runtime cannot query them. */
+    Mono<Boolean> isUnknown(String host) {
+        if (System.getProperty("jdk.net.hosts.file") != null) {
+            return Mono.just(true);
+        }
+        return onThreads(host, () -> new DnsClient(dns).deniesHost(host, DnsClient.searchDomains(RESOLV_CONF)))
+                .onErrorComplete(error -> !(error instanceof UnknownHostException));
     }
 
     /** Tests whether a name leads only to this machine and is its host name, with or without a domain. */

@@ -156,6 +156,13 @@ public final class RSocketTransport implements Transport {
     }
 
     @Override
+    public Mono<Boolean> isUnknownName(Address host, Throwable failure) {
+        return resolver.isUnknown(host.host())
+                .switchIfEmpty(Transport.super.isUnknownName(host, failure))
+                .publishOn(scheduler);
+    }
+
+    @Override
     public Mono<Boolean> isOwnHostName(String name) {
         return resolver.isOwnHostName(name).publishOn(scheduler);
     }

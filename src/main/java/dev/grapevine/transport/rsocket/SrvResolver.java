@@ -6,22 +6,18 @@ import java.io.IOException;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Hashtable;
 import java.util.List;
 import javax.naming.NameNotFoundException;
 import javax.naming.NamingEnumeration;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
-import javax.naming.directory.DirContext;
-import javax.naming.directory.InitialDirContext;
+import org.jspecify.annotations.Nullable;
 
 /** Looks up DNS SRV records (RFC 2782) with the JDK's DNS client, which follows the system's resolver settings. */
 final class SrvResolver {
 
     /** The maximum number of records read from a response. */
     static final int MAX_RECORDS = 256;
-
-    private static final String SRV = "SRV";
 
     private SrvResolver() {}
 
@@ -34,24 +30,9 @@ final class SrvResolver {
      *     because any seed is as good as another
      * @throws IOException if the service does not exist, has no records or has an unusable one, or no server responds
      */
-    // Only the DNS provider is queried, and only for text, so nothing is deserialized. The JNDI API requires a
-    // Hashtable.
-    @SuppressWarnings({"BanJNDI", "JdkObsolete"})
     static List<Address> lookUp(String service, String dns) throws IOException {
-        Hashtable<String, String> settings = new Hashtable<>();
-        settings.put("java.naming.factory.initial", "com.sun.jndi.dns.DnsContextFactory");
-        settings.put("java.naming.provider.url", dns);
-        settings.put("com.sun.jndi.dns.timeout.initial", "1000");
-        settings.put("com.sun.jndi.dns.timeout.retries", "2");
         try {
-            DirContext context = new InitialDirContext(settings);
-            try {
-                return parseRecords(
-                        service,
-                        context.getAttributes(service, new String[] {SRV}).get(SRV));
-            } finally {
-                context.close();
-            }
+            return parseRecords(service, new DnsClient(dns).query(service, "SRV"));
         } catch (NamingException e) {
             String message = "Cannot resolve service " + service + ": " + e;
             UnknownHostException failed = e instanceof NameNotFoundException
@@ -62,7 +43,7 @@ final class SrvResolver {
         }
     }
 
-    private static List<Address> parseRecords(String service, Attribute found)
+    private static List<Address> parseRecords(String service, @Nullable Attribute found)
             throws NamingException, UnknownHostException {
         List<Address> hosts = new ArrayList<>();
         if (found != null) {

@@ -13,12 +13,16 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import javax.naming.NamingException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -28,10 +32,13 @@ class SrvResolverTest {
 
     private static final int HEADER = 12;
     private static final int SRV = 33;
+    private static final String SEARCH_DOMAIN = "searched";
 
     private DatagramSocket socket;
     private volatile List<Address> hosts = List.of();
     private volatile int code;
+    private volatile int searchDomainCode;
+    private volatile int searchDomainAddresses;
 
     @BeforeEach
     void serve() throws IOException {
@@ -88,6 +95,31 @@ class SrvResolverTest {
         assertThatThrownBy(this::lookUp).matches(failure -> UnknownNames.isAnswer(failure) == isAnswer);
     }
 
+    @ParameterizedTest
+    @CsvSource({"3, 3, 0, true", "0, 3, 0, true", "3, 2, 0, false", "2, 3, 0, false", "3, 5, 0, false", "3, 0, 1, false"
+    })
+    void aHostIsDeniedOnlyIfEachSearchDomainAnswersWithoutAnAddress(
+            int ownCode, int searchCode, int addresses, boolean isDenied) throws NamingException {
+        code = ownCode;
+        searchDomainCode = searchCode;
+        searchDomainAddresses = addresses;
+        DnsClient client = new DnsClient("dns://127.0.0.1:" + socket.getLocalPort());
+
+        assertThat(client.deniesHost("orders", List.of("other.test", SEARCH_DOMAIN)))
+                .isEqualTo(isDenied);
+    }
+
+    @Test
+    void theLastLineWithSearchDomainsCounts(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve("resolv.conf");
+        assertThat(DnsClient.searchDomains(file)).isEmpty();
+
+        Files.writeString(
+                file, "domain old.test\n\n search\ta.test  b.test . # c.test\r\n; search d.test\noptions ndots:5\n");
+
+        assertThat(DnsClient.searchDomains(file)).containsExactly("a.test", "b.test");
+    }
+
     private void answerAll() {
         byte[] buffer = new byte[512];
         while (!socket.isClosed()) {
@@ -112,11 +144,20 @@ class SrvResolverTest {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
         out.write(query, 0, 2);
-        out.writeShort(0x8180 | code);
+        boolean isSearched = new String(query, StandardCharsets.ISO_8859_1).contains(SEARCH_DOMAIN);
+        int addresses = isSearched ? searchDomainAddresses : 0;
+        out.writeShort(0x8180 | (isSearched ? searchDomainCode : code));
         out.writeShort(1);
-        out.writeShort(hosts.size());
+        out.writeShort(hosts.size() + addresses);
         out.writeInt(0);
         out.write(query, HEADER, question - HEADER);
+        for (int i = 0; i < addresses; i++) {
+            out.writeShort(0xc000 | HEADER);
+            out.writeInt(0x0001_0001); // type A, class IN
+            out.writeInt(30);
+            out.writeShort(4);
+            out.write(new byte[] {127, 0, 0, 1});
+        }
         for (Address host : hosts) {
             byte[] target = name(host.host());
             out.writeShort(0xc000 | HEADER);
