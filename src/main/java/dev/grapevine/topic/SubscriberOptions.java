@@ -187,7 +187,7 @@ public record SubscriberOptions(
 
     /**
      * Returns a copy with a dedicated buffer per subscriber, which replaces the node's shared backlog and does not
-     * count towards its budget. For a subscriber that has caught up, a burst may exceed the buffer for half a second.
+     * count towards its budget. A subscriber that keeps up may be half a second behind a burst that exceeds the buffer.
      *
      * @param buffer the maximum number of buffered messages, 1 to 1,048,576, plus the same number of critical messages.
      *     Messages larger than 48 KiB are also limited to 128 MiB in total

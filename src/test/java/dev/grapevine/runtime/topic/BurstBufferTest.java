@@ -124,6 +124,25 @@ class BurstBufferTest {
     }
 
     @Test
+    void aSubscriberThatIsSlowWithEachMessageGetsOnlyTheLatestOfABurst() {
+        subscribe(Overflow.DROP_OLDEST, Long.MAX_VALUE);
+        subscriber.millisPerMessage = 10;
+
+        publish(20);
+        assertThat(deliver()).isEqualTo("1 2 3 OVERFLOW:4-18 19 20");
+        publish(20);
+        assertThat(deliver()).isEqualTo("OVERFLOW:21-38 39 40");
+        clock.advance(50);
+        assertThat(missed).isEqualTo(33);
+
+        subscriber.millisPerMessage = 0;
+        publish(1);
+        assertThat(deliver()).isEqualTo("41");
+        publish(4);
+        assertThat(deliver()).isEqualTo("42 43 44 45");
+    }
+
+    @Test
     void aSubscriberThatHasNeverRequestedOverflowsImmediately() {
         subscribe(Overflow.DROP_OLDEST, 0);
 
@@ -187,14 +206,16 @@ class BurstBufferTest {
         return signals;
     }
 
-    private static final class Recorder extends BaseSubscriber<Delivery<Bytes>> {
+    private final class Recorder extends BaseSubscriber<Delivery<Bytes>> {
         private final List<String> signals = new ArrayList<>();
+        private long millisPerMessage;
 
         @Override
         protected void hookOnSubscribe(Subscription subscription) {}
 
         @Override
         protected void hookOnNext(Delivery<Bytes> delivery) {
+            clock.elapse(millisPerMessage);
             signals.add(
                     delivery instanceof Gap<Bytes> gap
                             ? gap.reason() + ":" + gap.from() + "-" + gap.to()

@@ -26,9 +26,13 @@ final class ManualBacklog {
         }
     }
 
+    void elapse(long millis) {
+        now += millis * 1_000_000;
+    }
+
     /** Lets time pass as for a paused process. */
     void pause(long millis) {
-        now += millis * 1_000_000;
+        elapse(millis);
         backlog.tick();
     }
 
