@@ -128,7 +128,7 @@ final class DefaultGrapevine implements Grapevine {
 
     @Override
     public Mono<Void> ready() {
-        return announced().doFirst(status.reminder()::readyWaits);
+        return status.reminder().watchSubscription("ready()", announced());
     }
 
     private Mono<Void> announced() {

@@ -8,7 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.Replicas;
-import dev.grapevine.runtime.node.StartReminder;
+import dev.grapevine.runtime.support.StartReminder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
@@ -45,14 +46,17 @@ class UnstartedNodeTest {
         call("put", node -> node.map("m", Codecs.utf8()).put("k", "v"));
         call("work", node -> node.queue("q", Codecs.utf8()).work(job -> Mono.empty()));
         call("leases", node -> Mono.just(node.leases(Replicas.all())));
+        call("evict", node -> node.topic("grapevine.cache.users", Codecs.utf8()).publish("k"));
+        call("cancelled", node -> node.topic("t", Codecs.utf8()).publish("m").take(Duration.ofMillis(1)));
         call("started", node -> node.ready().and(node.start()));
         call("update", node -> node.map("m", Codecs.utf8()).putIfAbsent("k", "v"));
         call("publish", node -> node.topic("t", Codecs.utf8()).publish("m"));
         call("request", node -> node.service("s", Codecs.utf8(), Codecs.utf8()).request("q"));
         call("ready", Grapevine::ready);
+        call("feed", node -> node.topic("t", Codecs.utf8()).publishAll(Flux.never()));
 
-        assertThat(lines.asFlux().take(4).collectList().block(Duration.ofSeconds(30)))
-                .containsExactlyInAnyOrder("WARN update", "WARN publish", "WARN request", "INFO ready");
+        assertThat(lines.asFlux().take(5).collectList().block(Duration.ofSeconds(30)))
+                .containsExactlyInAnyOrder("WARN update", "WARN publish", "WARN request", "INFO ready", "INFO feed");
     }
 
     private void call(String cluster, Function<Grapevine, Mono<?>> call) {

@@ -4,6 +4,7 @@ import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.runtime.support.CommandQueue;
+import dev.grapevine.runtime.support.StartReminder;
 import dev.grapevine.runtime.support.TaskDispatcher;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,7 +37,7 @@ final class CallGateway {
     final TaskDispatcher signals;
 
     private final CommandQueue commands;
-    private final Runnable onEarlyCall;
+    private final StartReminder reminder;
     private final AtomicLong lastId = new AtomicLong();
 
     /** Holds {@link CallCommand}s and {@link PendingCall}s. */
@@ -54,8 +55,8 @@ final class CallGateway {
     private volatile @Nullable Scheduler eventLoop;
     private volatile boolean isClosed;
 
-    CallGateway(CommandQueue commands, Runnable onEarlyCall, TaskDispatcher signals) {
-        this.onEarlyCall = onEarlyCall;
+    CallGateway(CommandQueue commands, StartReminder reminder, TaskDispatcher signals) {
+        this.reminder = reminder;
         this.commands = commands;
         this.signals = signals;
     }
@@ -87,7 +88,7 @@ final class CallGateway {
 
     void submit(PendingCall call) {
         if (eventLoop == null) {
-            onEarlyCall.run();
+            reminder.watchCall("a request or job", () -> !call.isCancelled());
         }
         enqueue(call);
     }

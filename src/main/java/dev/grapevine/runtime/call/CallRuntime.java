@@ -19,6 +19,7 @@ import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.InFlightCalls;
+import dev.grapevine.runtime.support.StartReminder;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.runtime.support.TaskDispatcher;
 import java.time.Duration;
@@ -66,14 +67,14 @@ public final class CallRuntime {
     /**
      * Creates the runtime of a node that is not bound yet.
      *
-     * @param onEarlyCall called for each request or job that waits for the bind
+     * @param reminder watches the requests and jobs that wait for the bind
      * @param threads runs the handlers and the signals to callers
      * @param node supplies the prefix of the node's log lines
      */
     public CallRuntime(
             Lifecycle lifecycle,
             CommandQueue commands,
-            Runnable onEarlyCall,
+            StartReminder reminder,
             Scheduler threads,
             LongSupplier nanos,
             GrapevineObserver observer,
@@ -82,7 +83,7 @@ public final class CallRuntime {
             long maxJobBytes,
             int maxPayloadBytes) {
         this.threads = threads;
-        this.gateway = new CallGateway(commands, onEarlyCall, new TaskDispatcher(threads, MAX_SIGNAL_THREADS));
+        this.gateway = new CallGateway(commands, reminder, new TaskDispatcher(threads, MAX_SIGNAL_THREADS));
         this.context = new CallContext(
                 gateway,
                 new DeadLetterDelivery(gateway.signals, nanos),

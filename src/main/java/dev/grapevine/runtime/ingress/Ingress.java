@@ -17,6 +17,7 @@ import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.ingress.InitialSyncGate.State;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.InFlightCalls;
+import dev.grapevine.runtime.support.StartReminder;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.runtime.support.TaskDispatcher;
 import dev.grapevine.topic.Priority;
@@ -94,7 +95,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
     private volatile boolean closed;
     private volatile Mono<Void> joined = Mono.empty();
     private volatile Runnable earlyJoin = () -> {};
-    private volatile Runnable earlyWait = () -> {};
+    private volatile @Nullable StartReminder reminder;
     private volatile Consumer<String> earlyWrite = store -> {};
 
     /**
@@ -151,8 +152,8 @@ public final class Ingress implements PublishIngress, WriteIngress {
     }
 
     /** Reports the calls that wait for the bind, and the application's stores that are written before it. */
-    public void reportEarlyCalls(Runnable onWait, Consumer<String> onWrite) {
-        earlyWait = onWait;
+    public void reportEarlyCalls(StartReminder onWait, Consumer<String> onWrite) {
+        reminder = onWait;
         earlyWrite = onWrite;
     }
 
@@ -275,7 +276,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
     public Mono<Void> bound() {
         return Mono.defer(() -> {
             Mono<Void> joining = isBound() ? Mono.empty() : joined;
-            return whenOpen(open -> joining);
+            return watched("a write that returns a result", whenOpen(open -> joining));
         });
     }
 
@@ -298,9 +299,16 @@ public final class Ingress implements PublishIngress, WriteIngress {
     }
 
     private Mono<Void> submit(@Nullable Stages open, PublishFlow flow, Priority priority, Bytes payload) {
-        return open != null && !closed
-                ? open.publishes.submit(flow, priority, payload)
-                : whenOpen(opened -> opened.publishes.submit(flow, priority, payload));
+        if (open != null && !closed) {
+            return open.publishes.submit(flow, priority, payload);
+        }
+        Mono<Void> call = whenOpen(opened -> opened.publishes.submit(flow, priority, payload));
+        String topic = StreamName.topic(flow.stream());
+        return InternalNames.isInternalTopic(topic) ? call : watched("a message to '" + topic + "'", call);
+    }
+
+    private Mono<Void> watched(String description, Mono<Void> call) {
+        return reminder == null ? call : reminder.watchCall(description, call);
     }
 
     @Override
@@ -311,7 +319,10 @@ public final class Ingress implements PublishIngress, WriteIngress {
         Flux<Bytes> source = payloads.subscribeOn(sources, false);
         Function<Stages, Mono<Void>> session =
                 open -> PublishSession.create(topic, priority, source, open.admission, sources, feedback);
-        return calls(priority).track(0, () -> whenOpen(session));
+        Mono<Void> call = calls(priority).track(0, () -> whenOpen(session));
+        return reminder == null || InternalNames.isInternalTopic(StreamName.topic(topic))
+                ? call
+                : reminder.watchSubscription("publishAll to '" + StreamName.topic(topic) + "'", call);
     }
 
     private InFlightCalls calls(Priority priority) {
@@ -474,7 +485,6 @@ public final class Ingress implements PublishIngress, WriteIngress {
                 call.success(open);
             } else {
                 awaitingBind.add(call);
-                earlyWait.run();
                 call.onCancel(() -> {
                     synchronized (lock) {
                         awaitingBind.remove(call);

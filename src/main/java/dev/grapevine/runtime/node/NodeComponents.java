@@ -12,6 +12,7 @@ import dev.grapevine.runtime.link.NodeHandshake;
 import dev.grapevine.runtime.storage.NodeStorage;
 import dev.grapevine.runtime.store.StoreCatalog;
 import dev.grapevine.runtime.support.CommandQueue;
+import dev.grapevine.runtime.support.StartReminder;
 import dev.grapevine.runtime.topic.AcknowledgeTimeouts;
 import dev.grapevine.runtime.topic.Backlog;
 import dev.grapevine.runtime.topic.ReplayRegistry;
@@ -78,7 +79,7 @@ public record NodeComponents(
         if (isSimulated) {
             reminder.dismiss(); // its timer runs in real time
         }
-        ingress.reportEarlyCalls(reminder::callWaits, observer::writtenBeforeStart);
+        ingress.reportEarlyCalls(reminder, observer::writtenBeforeStart);
         NodeStatus status = new NodeStatus(environment.lifecycle(), reminder);
         return new NodeComponents(
                 config,
@@ -98,7 +99,7 @@ public record NodeComponents(
                 new CallRuntime(
                         status.lifecycle(),
                         commands,
-                        reminder::callWaits,
+                        reminder,
                         callThreads(config),
                         environment.nanos(),
                         observer,

@@ -4,6 +4,7 @@ import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.runtime.link.Registration;
+import dev.grapevine.runtime.support.StartReminder;
 import dev.grapevine.runtime.support.StoppedErrors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;

@@ -1,4 +1,4 @@
-package dev.grapevine.runtime.node;
+package dev.grapevine.runtime.support;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 @NullMarked
@@ -17,20 +18,20 @@ class StartReminderTest {
 
     @Test
     void waitingCallsLogTheRemedyOnceAfterFiveSeconds() {
-        reminder.callWaits();
-        reminder.callWaits();
+        reminder.watchCall("a cancelled call", Mono.never()).subscribe().dispose();
+        reminder.watchCall("a call", Mono.never()).subscribe();
+        reminder.watchCall("another call", () -> true);
         assertThat(logDuring(Duration.ofMillis(4_999))).isEmpty();
 
         assertThat(logDuring(Duration.ofMillis(1)))
                 .singleElement()
                 .asString()
                 .contains("orders: a call has waited 5 s", "start()", "ApplicationRunner");
-        assertThat(timer.isDisposed()).isTrue();
     }
 
     @Test
     void aStartEndsTheTimer() {
-        reminder.readyWaits();
+        reminder.watchSubscription("ready()", Mono.never()).subscribe();
 
         reminder.dismiss();
 
@@ -41,7 +42,7 @@ class StartReminderTest {
     void aCallAfterTheStartNeedsNoTimer() {
         reminder.dismiss();
 
-        reminder.callWaits();
+        reminder.watchCall("a call", () -> true);
 
         assertThat(timer.getScheduledTaskCount()).isZero();
     }
