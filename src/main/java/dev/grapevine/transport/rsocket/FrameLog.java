@@ -1,6 +1,6 @@
 package dev.grapevine.transport.rsocket;
 
-import io.rsocket.plugins.DuplexConnectionInterceptor.Type;
+import io.rsocket.plugins.DuplexConnectionInterceptor;
 import io.rsocket.plugins.InterceptorRegistry;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -30,6 +30,7 @@ final class FrameLog {
      * decorator beneath them then sees only the SETUP frame, because nothing requests further frames from it.
      */
     static void skip(InterceptorRegistry interceptors, PeerConnection connection) {
-        interceptors.forConnection((type, decorated) -> type == Type.CLIENT ? connection : decorated);
+        interceptors.forConnection(
+                (type, decorated) -> type == DuplexConnectionInterceptor.Type.CLIENT ? connection : decorated);
     }
 }
