@@ -30,6 +30,7 @@ final class TopicWorkload extends Workload {
 
     private static final String FEED = "feed";
     private static final List<String> TOPICS = List.of("busy", "quiet-1", "quiet-2", "quiet-3");
+    private static final List<Overflow> OVERFLOWS = List.of(Overflow.values());
 
     private record Source(Instance publisher, String topic, Priority priority) {}
 
@@ -76,7 +77,7 @@ final class TopicWorkload extends Workload {
         inboxes.put(instance, new Inbox());
         SimulationRandom random = SimulationRandom.derive(plan.seed(), "buffers" + instance.host);
         TOPICS.forEach(name -> (plan.has(Feature.SMALL_BUFFERS)
-                        ? withSmallBuffer(topic(instance, name), Overflow.values()[random.nextInt(3)], random)
+                        ? withSmallBuffer(topic(instance, name), OVERFLOWS.get(random.nextInt(3)), random)
                                 .limitRate(random.nextInt(1, 4))
                         : topic(instance, name).deliveries())
                 .subscribe(delivery -> receive(instance, delivery), run::fail));
