@@ -20,7 +20,7 @@ public final class JobLanes<J> {
     private final Comparator<J> order;
 
     /** The lanes that have jobs, in the order of their turns. */
-    private final Map<@Nullable Object, TreeSet<J>> lanes = new LinkedHashMap<>();
+    private final Map<@Nullable Object, SortedQueue<J>> lanes = new LinkedHashMap<>();
 
     public JobLanes(Function<J, @Nullable Object> laneOf, Comparator<J> order) {
         this.laneOf = laneOf;
@@ -32,13 +32,14 @@ public final class JobLanes<J> {
     }
 
     public void add(J job) {
-        lanes.computeIfAbsent(laneOf.apply(job), lane -> new TreeSet<>(order)).add(job);
+        lanes.computeIfAbsent(laneOf.apply(job), lane -> new SortedQueue<>(order))
+                .add(job);
     }
 
-    /** Returns the jobs in the lane of a job. */
+    /** Returns the jobs in the lane of a job. The result is valid until the next change. */
     public NavigableSet<J> laneOf(J job) {
-        NavigableSet<J> jobs = lanes.get(laneOf.apply(job));
-        return jobs == null ? new TreeSet<>(order) : jobs;
+        SortedQueue<J> jobs = lanes.get(laneOf.apply(job));
+        return jobs == null ? new TreeSet<>(order) : jobs.toSet();
     }
 
     /** Removes a job if it waits here. */
@@ -55,7 +56,7 @@ public final class JobLanes<J> {
     /** Returns the first job of the first lane for which that job is accepted. A search that reaches its limit is continued by the next. */
     public @Nullable J next(Predicate<J> isAccepted, int limit) {
         int searched = 0;
-        for (TreeSet<J> jobs : lanes.values()) {
+        for (SortedQueue<J> jobs : lanes.values()) {
             if (searched++ == limit) {
                 lanes.keySet().stream().limit(limit).toList().forEach(this::moveToEnd);
                 return null;
@@ -67,7 +68,7 @@ public final class JobLanes<J> {
     }
 
     private void moveToEnd(@Nullable Object lane) {
-        TreeSet<J> jobs = lanes.size() > 1 ? lanes.remove(lane) : null;
+        SortedQueue<J> jobs = lanes.size() > 1 ? lanes.remove(lane) : null;
         if (jobs != null) {
             lanes.put(lane, jobs);
         }
