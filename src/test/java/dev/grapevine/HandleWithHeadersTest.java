@@ -9,6 +9,7 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.codec.JsonCodec;
 import dev.grapevine.header.Headers;
 import dev.grapevine.observe.Destination;
+import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.spring.restart.RestartableGrapevine;
@@ -157,20 +158,22 @@ class HandleWithHeadersTest {
 
     @Test
     void aGapIsEmittedWithoutAnError() {
-        try (Grapevine node = start(Kind.PLAIN)) {
+        Sinks.Empty<Void> overflowed = Sinks.empty();
+        GrapevineObserver observer = new GrapevineObserver() {
+            @Override
+            public void subscriberMissed(String topic, long count) {
+                var unused = overflowed.tryEmitEmpty();
+            }
+        };
+        try (Grapevine node =
+                Grapevine.builder("gaps").bind("127.0.0.1:0").observer(observer).build()) {
+            node.start().block(PATIENCE);
             Topic<String> topic = node.topic("t", Codecs.utf8());
-            Sinks.Empty<Void> published = Sinks.empty();
 
             StepVerifier.create(topic.with(SubscriberOptions.defaults().withBuffer(1, Overflow.DROP_OLDEST))
-                            .handleWithHeaders((message, headers) -> published.asMono()))
-                    .then(() -> {
-                        topic.messages()
-                                .take(5)
-                                .then()
-                                .and(topic.publishAll(Flux.just("a", "b", "c", "d", "e")))
-                                .block(PATIENCE);
-                        published.tryEmitEmpty().orThrow();
-                    })
+                            .handleWithHeaders((message, headers) -> overflowed.asMono()))
+                    .then(() ->
+                            topic.publishAll(Flux.just("a", "b", "c", "d", "e")).block(PATIENCE))
                     .expectNextMatches(unhandled -> unhandled.delivery() instanceof Gap<?> && unhandled.error() == null)
                     .thenCancel()
                     .verify(PATIENCE);

@@ -1,6 +1,5 @@
 package dev.grapevine.transport;
 
-import dev.grapevine.internal.UnknownNames;
 import dev.grapevine.membership.Address;
 import java.time.Duration;
 import java.util.List;

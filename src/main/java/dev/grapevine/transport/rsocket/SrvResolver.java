@@ -1,7 +1,7 @@
 package dev.grapevine.transport.rsocket;
 
-import dev.grapevine.internal.UnknownNames;
 import dev.grapevine.membership.Address;
+import dev.grapevine.transport.UnknownNames;
 import java.io.IOException;
 import java.net.UnknownHostException;
 import java.util.ArrayList;

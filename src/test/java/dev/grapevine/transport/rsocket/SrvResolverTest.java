@@ -3,8 +3,8 @@ package dev.grapevine.transport.rsocket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.grapevine.internal.UnknownNames;
 import dev.grapevine.membership.Address;
+import dev.grapevine.transport.UnknownNames;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

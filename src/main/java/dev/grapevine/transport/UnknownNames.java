@@ -1,4 +1,4 @@
-package dev.grapevine.internal;
+package dev.grapevine.transport;
 
 import java.net.UnknownHostException;
 import java.util.List;
@@ -8,6 +8,8 @@ import org.jspecify.annotations.NullMarked;
  * Tells the answer that a name does not exist from a lookup that got no answer. The JDK reports both as an
  * {@link UnknownHostException}, so a failure of the application's own lookup differs only in the system resolver's text.
  * A text that is not recognized is no answer, which delays a start instead of losing data.
+ *
+ * @hidden
  */
 @NullMarked
 public final class UnknownNames {
