@@ -68,7 +68,7 @@ final class SortedQueue<E> {
     }
 
     /** Moves the elements up to a limit into the tree, and returns it. */
-    private TreeSet<E> treeUpTo(E limit) {
+    private NavigableSet<E> treeUpTo(E limit) {
         while (tail != null && !tail.isEmpty() && order.compare(tail.getFirst(), limit) <= 0) {
             tree.add(tail.removeFirst());
         }
