@@ -41,12 +41,22 @@ public final class UnknownNames {
 
     private UnknownNames() {}
 
-    /** Returns a failure that {@link #isAnswer} recognizes whatever its message. */
+    /**
+     * Creates a failure that {@link #isAnswer} recognizes whatever its message.
+     *
+     * @param message the message
+     * @return the failure
+     */
     public static UnknownHostException answer(String message) {
         return new Answer(message);
     }
 
-    /** Returns whether a failure, or one of its causes, is the answer that a name does not exist. */
+    /**
+     * Tests whether a failure is the answer that a name does not exist.
+     *
+     * @param failure the error of a lookup
+     * @return whether it or one of its causes is that answer
+     */
     public static boolean isAnswer(Throwable failure) {
         Throwable cause = failure;
         for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++, cause = cause.getCause()) {
