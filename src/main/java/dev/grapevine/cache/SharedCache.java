@@ -3,11 +3,14 @@ package dev.grapevine.cache;
 import dev.grapevine.Grapevine;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.Codecs;
 import dev.grapevine.internal.InternalNames;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.request.RequestService;
+import dev.grapevine.runtime.call.PeerConfirmer;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.SubscriberOptions;
@@ -67,7 +70,8 @@ public final class SharedCache<K> {
     private final EvictionPublisher publisher;
     private final LocalEvictor<K> evictor;
     private final EvictionTracker tracker;
-    private final EvictionConfirmer confirmer;
+    private final RequestService<String, String> service;
+    private final PeerConfirmer<String> confirmer;
     private final Map<String, SharedCache<?>> registered;
 
     /** Local and remote evictions, by {@link #sequence}. Guards both. */
@@ -106,8 +110,14 @@ public final class SharedCache<K> {
                 topic, scheduler, this::isStopped, () -> grapevine.currentState() == JoinState.LEFT, stats, numbers);
         this.evictor = new LocalEvictor<>(scheduler, evict, clear, stats);
         this.tracker = new EvictionTracker(scheduler, this::missed);
-        this.confirmer =
-                new EvictionConfirmer(grapevine, InternalNames.CACHE_PREFIX + name, scheduler, publisher::sendPending);
+        this.service = grapevine.service(InternalNames.CACHE_PREFIX + name, Codecs.utf8(), Codecs.utf8());
+        this.confirmer = new PeerConfirmer<>(
+                service,
+                () -> Long.toString(publisher.sendPending()),
+                grapevine::self,
+                grapevine::maxLinks,
+                Duration.ZERO,
+                scheduler);
     }
 
     /**
@@ -251,9 +261,9 @@ public final class SharedCache<K> {
      * @return a {@code Mono} that completes when all have confirmed or the timeout has passed, and does not fail
      */
     public Mono<Void> awaitPeers(Duration timeout) {
-        return Mono.defer(() -> isStopped()
+        return Mono.defer(() -> isStopped() || publisher.latest() == 0
                 ? Mono.empty()
-                : confirmer.confirm(timeout.compareTo(MIN_TIMEOUT) < 0 ? MIN_TIMEOUT : timeout));
+                : confirmer.confirm(timeout.compareTo(MIN_TIMEOUT) < 0 ? MIN_TIMEOUT : timeout, peer -> false));
     }
 
     /**
@@ -364,12 +374,20 @@ public final class SharedCache<K> {
                                     .deliveries()
                                     .doOnNext(this::received),
                             grapevine.membership().doOnNext(membership::changed))
-                    .or(confirmer.serve(tracker).then(Mono.never()))
+                    .or(confirmEvictions().then(Mono.never()))
                     .subscribe(
                             nothing -> {},
                             failure -> LOG.error(
                                     "Cache {}: stopped receiving evictions from other instances", name, failure));
         }
+    }
+
+    /** Answers until cancelled. An instance that cannot serve, as while it stops, is not asked. */
+    private Mono<Void> confirmEvictions() {
+        return service.serve(request -> tracker.awaitReceipt(request.sender().origin(), Long.parseLong(request.value()))
+                        .then(Mono.<String>empty()))
+                .flatMap(serving -> Mono.<Void>never().doOnCancel(serving::dispose))
+                .onErrorComplete(IllegalStateException.class);
     }
 
     /** Clears the cache for the join now, in case the membership event is still on its way to this subscriber. */

@@ -53,8 +53,16 @@ final class MapExpiry {
 
     /** Returns whether one of the live values is a renewal that depends on this value. */
     static boolean isRenewed(Sibling original, Siblings live) {
-        return live.all().stream()
-                .anyMatch(other -> TypedValue.isRenewal(other.value())
-                        && TypedValue.original(other.value()).equals(original.value()));
+        return live.all().stream().anyMatch(other -> TypedValue.renews(other.value(), original.value()));
+    }
+
+    /** Returns whether a renewal has shortened its original's life, so that removing it first would revive the value. */
+    static boolean shortens(Sibling renewal, Siblings held, long now) {
+        Bytes original = TypedValue.original(renewal.value());
+        return held.all().stream().anyMatch(other -> other.value().equals(original))
+                && held.all().stream()
+                        .anyMatch(other -> other.deadline() > now
+                                && renewal.beats(other)
+                                && TypedValue.original(other.value()).equals(original));
     }
 }

@@ -116,10 +116,8 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
                 throw new IllegalArgumentException(
                         "Cannot decode typed value: its time to live is malformed or out of range");
             }
-            while (bytes.get(content) < 0) {
-                content++;
-            }
-            content++;
+            content = lastOfNumber(bytes, 2) + 1;
+            content = hasNewTimeToLive(bytes) ? lastOfNumber(bytes, content) + 1 : content;
         }
         return new TypedValue(
                 bytes.get(0) & 0xff, isPresence(bytes), timeToLive, bytes.slice(content, bytes.length() - content));
@@ -140,7 +138,7 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
      * is marked by a redundant zero byte at the end of its TTL, so 0.2.0 reads it as an ordinary value.
      */
     public static boolean isRenewal(Bytes bytes) {
-        int last = isMapValue(bytes) ? lastOfNumber(bytes) : 0;
+        int last = isMapValue(bytes) ? lastOfNumber(bytes, 2) : 0;
         return last > 2 && bytes.get(last) == 0;
     }
 
@@ -149,7 +147,7 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
         if (!isMapValue(value) || isRenewal(value)) {
             return value;
         }
-        int last = lastOfNumber(value);
+        int last = lastOfNumber(value, 2);
         if (last > MAX_NUMBER) {
             return value;
         }
@@ -160,13 +158,45 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
         return Bytes.wrap(marked);
     }
 
-    /** Returns the value that a renewal extends, or any other value unchanged. */
-    public static Bytes original(Bytes value) {
-        return isRenewal(value) ? read(value).toBytes() : value;
+    /**
+     * Returns a renewal with the given TTL. If that differs from the original's, it has a second redundant byte, which
+     * limits it to 139 years, and the original's TTL follows. 0.7.0 finds no original for such a renewal, and hides it.
+     */
+    public static Bytes renewal(Bytes original, long timeToLive) {
+        if (timeToLive == timeToLive(original)) {
+            return renewal(original);
+        }
+        byte[] head = Arrays.copyOf(new byte[] {EXPIRING_MAP, EXPIRES}, 2 + MAX_NUMBER);
+        int end = Varints.write(head, 2, Math.min(timeToLive, (1L << (7 * (MAX_NUMBER - 2))) - 1));
+        head[end - 1] |= (byte) 0x80;
+        head[end] = (byte) 0x80;
+        byte[] marked = Arrays.copyOf(head, end + original.length());
+        original.slice(2, original.length() - 2).copyTo(marked, end + 2);
+        return Bytes.wrap(marked);
     }
 
-    private static int lastOfNumber(Bytes bytes) {
-        int at = 2;
+    private static boolean hasNewTimeToLive(Bytes bytes) {
+        int last = isRenewal(bytes) ? lastOfNumber(bytes, 2) : 0;
+        return last > 3 && bytes.get(last - 1) == (byte) 0x80 && read(bytes, last + 1) != FOR_EVER;
+    }
+
+    /** Returns whether a value is a renewal of the given original. */
+    public static boolean renews(Bytes value, Bytes original) {
+        return isRenewal(value) && original(value).equals(original);
+    }
+
+    /** Returns the value that a renewal extends, or any other value unchanged. */
+    public static Bytes original(Bytes value) {
+        if (!isRenewal(value)) {
+            return value;
+        }
+        TypedValue renewal = read(value);
+        long own = hasNewTimeToLive(value) ? read(value, lastOfNumber(value, 2) + 1) : renewal.timeToLive;
+        return new TypedValue(renewal.type, renewal.isPresence, own, renewal.content).toBytes();
+    }
+
+    private static int lastOfNumber(Bytes bytes, int from) {
+        int at = from;
         while (bytes.get(at) < 0) {
             at++;
         }

@@ -223,7 +223,8 @@ public final class VisibleEntries {
                 .filter(sibling ->
                         live == null || (!live.contains(sibling.dot()) && !MapExpiry.isRenewed(sibling, live)))
                 // The original of a renewal can be in flight, or in the map's store without a TTL.
-                .filter(sibling -> !TypedValue.isRenewal(sibling.value()) || sibling.deadline() <= now)
+                .filter(sibling -> !TypedValue.isRenewal(sibling.value())
+                        || (sibling.deadline() <= now && !MapExpiry.shortens(sibling, held, now)))
                 .toList();
     }
 

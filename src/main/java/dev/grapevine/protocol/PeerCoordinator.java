@@ -241,7 +241,7 @@ final class PeerCoordinator implements RelayRouter.Listener {
 
     private void pathOpened(Member member, Time now) {
         cores.readiness.linkUp(member.origin(), now, out);
-        cores.quorum.linkUp(member.origin());
+        cores.quorum.linkUp(member.origin(), now);
         cores.stores.linkUp(member.origin(), now, out);
         cores.calls.linkUp(member);
     }

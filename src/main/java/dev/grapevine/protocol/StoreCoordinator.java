@@ -47,7 +47,7 @@ final class StoreCoordinator implements AntiEntropyCore.Listener, QuorumCore.Nod
 
     void receive(Origin peer, AntiEntropyFrame frame, Time now) {
         if (frame instanceof AntiEntropyFrame.AppliedQuery query) {
-            cores.quorum.confirmations().answer(peer, query, cores.out);
+            cores.quorum.confirmations().answer(peer, query, now, cores.out);
         } else {
             cores.stores.receive(peer, frame, now, cores.out);
         }

@@ -14,7 +14,7 @@ import reactor.core.publisher.Mono;
  * <p>On a node with seeds, calls that depend on the current value wait for the initial sync: {@code remove},
  * {@code removeAll}, {@code update}, {@code putIfAbsent}, {@code touch}, {@code clear}, {@code disable}, {@code reset}
  * and {@link KeyedCounters#add}. Later writes of the same key wait behind them; bulk and counter calls count as writes
- * of every key. Up to 65,536 writes or 64 MiB can wait. Reads and presence never wait.
+ * of every key. Up to 65,536 writes or 64 MiB can wait. Local reads and presence never wait.
  *
  * <p>A removal before the join completes immediately, because its caller may be the code that starts the node. Up to
  * 65,536 such removals are repeated after the sync, except where the value has a later timestamp. A {@code reset}

@@ -50,6 +50,25 @@ public interface ReplicatedMap<K, V> extends Replicated {
     @Nullable V get(K key);
 
     /**
+     * Reads a key, and sees every write that has completed through {@link #withReadYourWrites()} on any ready member.
+     *
+     * <p>The first read asks the other members, which grant a lease of 250 ms. Under it, reads are local and emit on
+     * the subscribing thread. Steady reads renew the lease in the background. While a member does not answer, each read
+     * asks the others, and needs half of the cluster and at least one other member. If three or more members are
+     * expected, it also needs a majority of those.
+     *
+     * <p>Writes also complete on a member that is cut off, and the other side sees them only when the partition heals.
+     *
+     * @param key the key
+     * @return a {@code Mono} that reads on subscription, and is empty if {@link #get} would return null. It fails with
+     *     {@link NotConfirmedException} if too few members answer, or this one is not ready, within 2 s. It fails with
+     *     {@link IllegalStateException} if the node is not bound or has stopped, or if 65,536 reads are waiting
+     */
+    default Mono<V> getLatest(K key) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support getLatest");
+    }
+
+    /**
      * Returns whether a key has a value on this member.
      *
      * @param key the key
@@ -157,6 +176,18 @@ public interface ReplicatedMap<K, V> extends Replicated {
      *     member had the entry. It fails like {@link #put(Object, Object, Duration)}
      */
     default Mono<Boolean> touch(K key) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support touch");
+    }
+
+    /**
+     * Like {@link #touch(Object)}, with a new time to live, which later touches and updates keep. It neither revives a
+     * removed key nor undoes a concurrent write. Of two concurrent touches, the later one wins.
+     *
+     * @param key the key
+     * @param timeToLive how long the entry is visible from now, which may be shorter than before; capped at 139 years
+     * @return a {@code Mono} that behaves like {@link #touch(Object)}
+     */
+    default Mono<Boolean> touch(K key, Duration timeToLive) {
         throw new UnsupportedOperationException(getClass().getName() + " does not support touch");
     }
 
@@ -310,6 +341,9 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * until it has caught up, or for 3 s, and neither is one whose link is not
      * {@linkplain dev.grapevine.membership.LinkState#HEALTHY healthy}. In partial-view mode, the members are dialled
      * first. To fail instead, use {@link #put(Object, Object, Replicas, Duration)}.
+     *
+     * <p>On a member that was skipped, {@link #get} may return the old value, but {@link #getLatest} does not: a member
+     * is never skipped while it holds a read lease.
      *
      * <p>A write before the bind does not wait. A member with the sync policy {@code ALWAYS} answers when the write is
      * on its disk.

@@ -54,8 +54,11 @@ final class AntiEntropyWire {
             if (upTo != null) {
                 ValueWire.writeDot(out, upTo);
             }
-            if (query.census() != 0) {
+            if (query.census() != 0 || query.view() != 0) {
                 out.writeLong(query.census());
+            }
+            if (query.view() != 0) {
+                out.writeLong(query.view());
             }
         } else if (frame instanceof Applied applied) {
             writeApplied(out, applied);
@@ -210,7 +213,8 @@ final class AntiEntropyWire {
         String store = ValueWire.readName(in);
         long number = in.readVarint("number");
         Dot upTo = in.readBoolean("has dot") ? ValueWire.readDot(in) : null;
-        return new AppliedQuery(store, number, upTo, in.remaining() < Long.BYTES ? 0 : in.readLong("census"));
+        long census = in.remaining() < Long.BYTES ? 0 : in.readLong("census");
+        return new AppliedQuery(store, number, upTo, census, in.remaining() < Long.BYTES ? 0 : in.readLong("view"));
     }
 
     static Applied readApplied(WireReader in, boolean recovering) {
@@ -219,16 +223,20 @@ final class AntiEntropyWire {
         CausalContext context = ContextWire.readForgotten(in, ContextWire.read(in));
         boolean knowsOnlyVoters = in.remaining() > 0 && in.readBoolean("knows only voters");
         boolean isTwinEmpty = in.remaining() > 0 && in.readBoolean("twin is empty");
-        return new Applied(store, number, context, recovering, knowsOnlyVoters, isTwinEmpty);
+        boolean isLeased = in.remaining() > 0 && in.readBoolean("leased");
+        return new Applied(store, number, context, recovering, knowsOnlyVoters, isTwinEmpty, isLeased);
     }
 
     private static void writeApplied(WireWriter out, Applied applied) {
         out.writeVarint(applied.number(), "number");
         ContextWire.write(out, applied.context());
-        if (applied.knowsOnlyVoters() || applied.isTwinEmpty()) {
+        if (applied.knowsOnlyVoters() || applied.isTwinEmpty() || applied.isLeased()) {
             ContextWire.write(out, applied.context().forgotten());
             out.writeBoolean(applied.knowsOnlyVoters());
             out.writeBoolean(applied.isTwinEmpty());
+            if (applied.isLeased()) {
+                out.writeBoolean(true);
+            }
         } else {
             ContextWire.writeForgotten(out, applied.context());
         }

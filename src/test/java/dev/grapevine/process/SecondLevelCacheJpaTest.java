@@ -7,7 +7,10 @@ import dev.grapevine.Await;
 import dev.grapevine.PostgresServer;
 import dev.grapevine.TestScale;
 import dev.grapevine.spring.hibernate.CatalogMember;
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -77,7 +80,7 @@ class SecondLevelCacheJpaTest {
     }
 
     private MemberProcess launch(PostgresServer database, String schema) throws IOException {
-        Map<String, String> properties = Map.of(
+        Map<String, String> properties = new HashMap<>(Map.of(
                 MemberProcess.MAIN,
                 CatalogMember.class.getName(),
                 MemberProcess.HEAP,
@@ -87,8 +90,13 @@ class SecondLevelCacheJpaTest {
                 "spring.jpa.hibernate.ddl-auto",
                 schema,
                 "grapevine.hibernate.enabled",
-                "true");
+                "true"));
         int index = launched.size();
+        Path released = Path.of(System.getProperty("grapevine.released.jars", ""), "grapevine.jar");
+        if (index == 0 && Files.exists(released)) { // the deploy then ends a rolling upgrade
+            properties.put(
+                    MemberProcess.CLASS_PATH, released + File.pathSeparator + System.getProperty("java.class.path"));
+        }
         launched.add(MemberProcess.start("m" + index, addresses.get(index), addresses, properties, List.of()));
         return launched.get(index);
     }

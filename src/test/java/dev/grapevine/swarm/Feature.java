@@ -28,5 +28,7 @@ enum Feature {
     /** One host's wall clock is fast or slow by one of {@link Clocks#ERRORS} throughout. */
     WRONG_CLOCK,
     /** With {@link #TOPICS}: subscribers have buffers of a few messages, which bursts exceed. One of them is too slow. */
-    SMALL_BUFFERS
+    SMALL_BUFFERS,
+    LATEST_READS,
+    HIBERNATE_CACHE
 }

@@ -1,6 +1,7 @@
 package dev.grapevine.swarm;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.simulation.SimulatedCluster;
 import java.time.Duration;
@@ -25,6 +26,9 @@ final class Instance {
     /** All members that were ever in its view, and until when. */
     final Map<Origin, Long> seen = new HashMap<>();
 
+    /** The members in its view, and since when. */
+    private final Map<Origin, Long> listedSince = new HashMap<>();
+
     @Nullable Origin origin;
 
     long readyAt = NEVER;
@@ -45,6 +49,9 @@ final class Instance {
         node.views().subscribe(view -> {
             seen.replaceAll((member, until) -> Math.min(until, cluster.time().toMillis()));
             view.forEach(member -> seen.put(member.origin(), NEVER));
+            listedSince.keySet().retainAll(view.stream().map(Member::origin).toList());
+            view.forEach(member ->
+                    listedSince.putIfAbsent(member.origin(), cluster.time().toMillis()));
         });
         node.bind().subscribe(null, stopped -> {}, () -> origin = node.self().origin());
     }
@@ -60,6 +67,11 @@ final class Instance {
 
     boolean lists(Instance other) {
         return node.members().stream().anyMatch(member -> member.origin().equals(other.origin));
+    }
+
+    /** Returns whether another instance has been missing from its view at some moment since a time. */
+    boolean lacked(Instance other, long since) {
+        return !lists(other) || listedSince.getOrDefault(other.origin, NEVER) >= since;
     }
 
     Mono<Long> delay(long millis) {

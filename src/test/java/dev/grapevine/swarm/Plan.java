@@ -35,7 +35,8 @@ record Plan(long seed, int members, List<Feature> features, List<Fault> faults) 
                 seed,
                 members,
                 Stream.of(Feature.values())
-                        .filter(feature -> (feature == Feature.SMALL_BUFFERS ? added : random).nextInt(100) < 40)
+                        .filter(feature ->
+                                (feature.compareTo(Feature.SMALL_BUFFERS) >= 0 ? added : random).nextInt(100) < 40)
                         .toArray(Feature[]::new));
         Fault.Kind[] kinds = Fault.Kind.values();
         for (int count = random.nextInt(1, 7); count > 0; count--) {

@@ -45,6 +45,9 @@ final class SwarmRun {
     final Audit audit = new Audit();
     final MembershipWorkload membership;
 
+    /** A defect for the checkers to find: readers use their leases for this much longer than writers assume. */
+    Duration leaseExcess = Duration.ZERO;
+
     private final List<Workload> workloads = new ArrayList<>();
     private final Sinks.Many<Long> bursts = Sinks.many().multicast().directBestEffort();
     private boolean isLoaded = true;
@@ -62,6 +65,8 @@ final class SwarmRun {
         use(plan.has(REQUESTS), RequestWorkload::new);
         use(plan.has(JOBS), JobWorkload::new);
         use(plan.has(LEASES), LeaseWorkload::new);
+        use(plan.has(Feature.LATEST_READS), LatestReadWorkload::new);
+        use(plan.has(Feature.HIBERNATE_CACHE), HibernateWorkload::new);
     }
 
     private void use(boolean isUsed, Function<SwarmRun, Workload> workload) {

@@ -75,6 +75,20 @@ class SwarmTest {
     }
 
     @Test
+    void aReadLeaseThatIsALittleTooLongBreaksThePromisesOfMapsAndCaches() {
+        Plan plan = plan(1, 3, Feature.LATEST_READS, Feature.HIBERNATE_CACHE);
+        for (int fault = 0; fault < 40; fault++) {
+            plan = plan.fault(PARTITION, 5_000 + 4_000L * fault, 500, fault % 3);
+        }
+        SwarmRun defective = new SwarmRun(plan);
+        defective.leaseExcess = Duration.ofMillis(75);
+
+        assertThat(violations(plan)).isEmpty();
+        assertThat(defective.execute().audit.violations)
+                .containsOnlyKeys(LatestReadWorkload.PROMISE, HibernateWorkload.PROMISE);
+    }
+
+    @Test
     void aFailingPlanShrinksToItsCauseAndPrintsAsJava() {
         Plan plan = plan(7, 5, TOPICS, MAPS)
                 .fault(PAUSE, 1, 2, 4)

@@ -128,6 +128,13 @@ final class Timeline {
         return during(from, to).noneMatch(outage -> outage.separates() && outage.affects.test(one.host, other.host));
     }
 
+    boolean hadNetworkFault(Instance one, Instance other, long from) {
+        return during(from, now())
+                .anyMatch(outage -> outage.separates()
+                        && outage.kind != Fault.Kind.PAUSE
+                        && outage.affects.test(one.host, other.host));
+    }
+
     private Stream<Outage> during(long from, long to) {
         return outages.stream().filter(outage -> outage.overlaps(from, to));
     }

@@ -8,6 +8,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.AppliedQuery;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StateOffer;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallSegment;
@@ -69,10 +70,12 @@ class ForwardCompatibilityTest {
     void aConfirmationKeepsEachCombinationOfItsOptionalFields() {
         for (CausalContext context : List.of(CausalContext.EMPTY, new RandomFrames(1).context())) {
             List<Frame> frames = List.of(
-                    new Applied("store", 1, context, false, false, false),
-                    new Applied("store", 2, context, false, true, false),
-                    new Applied("store", 3, context, false, false, true),
-                    new Applied("store", 4, context, false, true, true));
+                    new Applied("store", 1, context, false, false, false, false),
+                    new Applied("store", 2, context, false, true, false, false),
+                    new Applied("store", 3, context, false, false, true, false),
+                    new Applied("store", 4, context, false, true, true, false),
+                    new Applied("store", 5, context, false, false, false, true),
+                    new AppliedQuery("store", 6, null, 0, 7));
             ByteBuf wire = codec.encode(frames, UnpooledByteBufAllocator.DEFAULT);
             assertThat(codec.decode(wire).frames()).isEqualTo(frames);
             wire.release();

@@ -127,8 +127,8 @@ final class RandomFrames {
                         random.nextBoolean(),
                         1 + random.nextInt(3_600_000)),
                 () -> new AntiEntropyFrame.StateRequest(name(), random.nextLong(), cursor(), 2 + random.nextInt(99)),
-                () -> new AntiEntropyFrame.AppliedQuery(name(), number(), random.nextBoolean() ? dot() : null, -1),
-                () -> new AntiEntropyFrame.Applied(name(), number(), context(), random.nextBoolean(), true, true),
+                () -> new AntiEntropyFrame.AppliedQuery(name(), number(), random.nextBoolean() ? dot() : null, -1, -3),
+                () -> new AntiEntropyFrame.Applied(name(), number(), context(), random.nextBoolean(), true, true, true),
                 () -> new AntiEntropyFrame.InventoryQuery(name(), random.nextLong()),
                 () -> new AntiEntropyFrame.IdleSummary(
                         name(), name(), List.of(name(), name()), random.nextLong(), random.nextBoolean()),

@@ -164,8 +164,15 @@ public sealed interface AntiEntropyFrame extends Frame
      * @param number the request id, from 1, which the response echoes
      * @param upTo sent as null and ignored; it keeps its place in the layout
      * @param census the hash of the sender's census, which a voter must share; 0 if it has none
+     * @param view the hash of the members that the sender asks for a read lease; 0 if it asks for none
      */
-    record AppliedQuery(String store, long number, @Nullable Dot upTo, long census) implements AntiEntropyFrame {
+    record AppliedQuery(String store, long number, @Nullable Dot upTo, long census, long view)
+            implements AntiEntropyFrame {
+        /** Creates a query that asks for no read lease. */
+        public AppliedQuery(String store, long number, @Nullable Dot upTo, long census) {
+            this(store, number, upTo, census, 0);
+        }
+
         /** Creates the query of a member without a census. */
         public AppliedQuery(String store, long number, @Nullable Dot upTo) {
             this(store, number, upTo, 0);
@@ -173,7 +180,7 @@ public sealed interface AntiEntropyFrame extends Frame
 
         @Override
         public int size() {
-            return (census == 0 ? 48 : 56) + SizeBounds.text(store);
+            return (view != 0 ? 64 : census != 0 ? 56 : 48) + SizeBounds.text(store);
         }
     }
 
@@ -187,6 +194,7 @@ public sealed interface AntiEntropyFrame extends Frame
      * @param knowsOnlyVoters whether the sender knows of no member that could take the voter slot of the receiver. Set only
      *     if the receiver has left
      * @param isTwinEmpty whether the sender has applied nothing to the other store of the same map
+     * @param isLeased whether the sender grants the read lease that the query asked for
      */
     record Applied(
             String store,
@@ -194,16 +202,19 @@ public sealed interface AntiEntropyFrame extends Frame
             CausalContext context,
             boolean recovering,
             boolean knowsOnlyVoters,
-            boolean isTwinEmpty)
+            boolean isTwinEmpty,
+            boolean isLeased)
             implements AntiEntropyFrame {
         /** Creates the answer of a recovered member. */
         public Applied(String store, long number, CausalContext context) {
-            this(store, number, context, false, false, false);
+            this(store, number, context, false, false, false, false);
         }
 
         @Override
         public int size() {
-            return (knowsOnlyVoters || isTwinEmpty ? 18 : 17) + SizeBounds.text(store) + SizeBounds.context(context);
+            return (isLeased ? 19 : knowsOnlyVoters || isTwinEmpty ? 18 : 17)
+                    + SizeBounds.text(store)
+                    + SizeBounds.context(context);
         }
     }
 

@@ -131,7 +131,8 @@ public sealed interface ContextFrame extends AntiEntropyFrame {
                     context,
                     answer.recovering(),
                     answer.knowsOnlyVoters(),
-                    answer.isTwinEmpty());
+                    answer.isTwinEmpty(),
+                    answer.isLeased());
         } else if (frame instanceof StateChunk chunk) {
             CausalContext context = mapper.apply(store, chunk.context());
             return new StateChunk(store, chunk.session(), chunk.from(), chunk.to(), chunk.entries(), context);

@@ -200,6 +200,8 @@ public sealed interface Effect {
         public enum Verdict {
             /** Enough members confirmed. */
             DONE,
+            /** All members confirmed, and granted a read lease. */
+            LEASED,
             /** The wait timed out. */
             LATE,
             /** The wait timed out; enough members answered, but some had not finished their initial sync. */

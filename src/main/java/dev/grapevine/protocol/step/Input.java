@@ -298,8 +298,10 @@ public sealed interface Input {
             CAUGHT_UP,
             /** Both sides have all writes that either had at the request. */
             CONVERGED,
-            /** Every responsive peer has all that this member had at the request, or the limit has passed. It never fails. */
-            VISIBLE
+            /** The writer's half of the read lease, for all that this member had at the request. It never fails. */
+            VISIBLE,
+            /** A renewal of the read lease: this member has every write that was {@link #VISIBLE} at the request. */
+            LATEST
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.call;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.internal.InternalNames;
 import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.calls.CallCore;
 import dev.grapevine.protocol.frame.CallName;
@@ -177,7 +178,9 @@ public final class LocalHandlers {
         Invocation invocation = invocations.get(execution);
         if (invocation != null) {
             gateway.signals.add(invocation::interrupt);
-            if (lifecycle.hasReached(Phase.DRAINING) && !invocation.registration.limiter.isWaiting(invocation)) {
+            if (lifecycle.hasReached(Phase.DRAINING)
+                    && !invocation.registration.limiter.isWaiting(invocation)
+                    && !invocation.registration.name.name().equals(InternalNames.HIBERNATE_LEASES)) {
                 interrupted.add(execution);
             }
         }

@@ -11,6 +11,7 @@ import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.ingress.Ingress;
 import dev.grapevine.runtime.ingress.StateBudget;
+import dev.grapevine.runtime.store.LeasedReader;
 import dev.grapevine.runtime.store.MapView;
 import dev.grapevine.runtime.store.MergedEntries;
 import dev.grapevine.runtime.store.StoreContext;
@@ -43,8 +44,11 @@ public final class HandleRegistry {
     private final Backlog backlog;
     private final GrapevineObserver observer;
     private final LongSupplier wallMillis;
+    private final LongSupplier nanos;
+    private final NodeStatus status;
 
     HandleRegistry(
+            NodeStatus status,
             NodeViews views,
             Ingress ingress,
             StateBudget budget,
@@ -62,6 +66,8 @@ public final class HandleRegistry {
         this.backlog = backlog;
         this.observer = observer;
         this.wallMillis = environment.wallMillis();
+        this.nanos = environment.nanos();
+        this.status = status;
     }
 
     /** Returns the store names of the open maps. */
@@ -133,6 +139,7 @@ public final class HandleRegistry {
                             ingress,
                             budget,
                             views.confirmations(),
+                            new LeasedReader(nanos, status::isLeaving),
                             views.quorum(),
                             () -> views.filling().get().isReady(),
                             views.filling()

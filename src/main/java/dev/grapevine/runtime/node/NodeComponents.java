@@ -95,7 +95,8 @@ public record NodeComponents(
                 backlog,
                 ingress,
                 budget,
-                new HandleRegistry(views, ingress, budget, replays, acknowledgements, backlog, environment, observer),
+                new HandleRegistry(
+                        status, views, ingress, budget, replays, acknowledgements, backlog, environment, observer),
                 new CallRuntime(
                         status.lifecycle(),
                         commands,

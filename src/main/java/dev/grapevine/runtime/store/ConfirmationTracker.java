@@ -33,7 +33,7 @@ public final class ConfirmationTracker {
     public static final String TOO_MANY_LINKS = "That needs links to more members than maxConnections"
             + " (grapevine.links.max-connections) allows. Raise it above the cluster's size on all members";
 
-    private record Call(MonoSink<Void> sink, String store, Replicas replicas, What condition) {}
+    private record Call(MonoSink<Void> sink, String store, Replicas replicas, What condition, Runnable onLease) {}
 
     private final CommandQueue commands;
     private final Supplier<List<Member>> members;
@@ -69,6 +69,11 @@ public final class ConfirmationTracker {
     public Mono<Void> await(String store, Replicas replicas, Duration timeout, What condition) {
         check(replicas, timeout);
         return await(store, replicas, timeout, condition, request -> request);
+    }
+
+    /** Like {@link #await}, for a renewal of the read lease. {@code onLease} runs if all members have granted it. */
+    Mono<Void> renew(String store, int minMembers, Duration timeout, Runnable onLease) {
+        return await(store, Replicas.to(minMembers), timeout, What.LATEST, request -> request, onLease);
     }
 
     /**
@@ -115,9 +120,19 @@ public final class ConfirmationTracker {
 
     private Mono<Void> await(
             String store, Replicas replicas, Duration timeout, What condition, Function<Input.Confirm, Input> input) {
+        return await(store, replicas, timeout, condition, input, () -> {});
+    }
+
+    private Mono<Void> await(
+            String store,
+            Replicas replicas,
+            Duration timeout,
+            What condition,
+            Function<Input.Confirm, Input> input,
+            Runnable onLease) {
         return Mono.create(sink -> {
             long id = ++lastId;
-            calls.put(id, new Call(sink, TypedValue.name(store), replicas, condition));
+            calls.put(id, new Call(sink, TypedValue.name(store), replicas, condition, onLease));
             sink.onDispose(() -> calls.remove(id));
             Input.Confirm request = new Input.Confirm(
                     id,
@@ -139,7 +154,10 @@ public final class ConfirmationTracker {
         if (call == null) {
             return; // cancelled
         }
-        if (result.verdict() == Effect.Confirmed.Verdict.DONE) {
+        if (result.verdict() == Effect.Confirmed.Verdict.LEASED) {
+            call.onLease.run();
+            call.sink.success();
+        } else if (result.verdict() == Effect.Confirmed.Verdict.DONE) {
             call.sink.success();
         } else {
             call.sink.error(notConfirmed(call, result));
@@ -161,7 +179,7 @@ public final class ConfirmationTracker {
                     case WRITTEN, WRITTEN_THEN_READ, VISIBLE ->
                         "The write to map '" + call.store
                                 + "' was applied locally and will replicate, but was not confirmed";
-                    case CAUGHT_UP -> "Map '" + call.store + "' did not catch up";
+                    case CAUGHT_UP, LATEST -> "Map '" + call.store + "' did not catch up";
                     case CONVERGED -> "Map '" + call.store + "' did not converge";
                 };
         String cause =
@@ -182,6 +200,9 @@ public final class ConfirmationTracker {
             counts += ", not all of which count";
         }
         if (call.replicas.needsExpected() && quorum.absence().voters() > 0 && !isLocalFailure(result.verdict())) {
+            counts += ". " + quorum.explainNoMajority(members.get().size());
+        }
+        if (call.condition == What.LATEST && !lacksVotes && members.get().size() < call.replicas.of(0, 0)) {
             counts += ". " + quorum.explainNoMajority(members.get().size());
         }
         NotConfirmedException error = new NotConfirmedException(summary + cause + counts, confirmedBy, result.needed());

@@ -40,7 +40,8 @@ record GrowthGuard(String name, StoreType type, StateBudget budget) {
     private long freed(Bytes key, Siblings replaced, Bytes value) {
         boolean isFirstRenewal = type == StoreType.EXPIRING_MAP
                 && TypedValue.isRenewal(value)
-                && replaced.all().stream().noneMatch(sibling -> sibling.value().equals(value));
+                && replaced.all().stream()
+                        .noneMatch(sibling -> TypedValue.renews(sibling.value(), TypedValue.original(value)));
         return isFirstRenewal ? 0 : HeapWeights.entry(key.length(), replaced);
     }
 }

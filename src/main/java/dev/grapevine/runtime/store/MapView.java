@@ -6,6 +6,7 @@ import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Input.Confirm.What;
 import dev.grapevine.replicated.MapChange;
@@ -47,8 +48,6 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         READ_YOUR_WRITES,
         STRICT_READS
     }
-
-    private static final Duration VISIBILITY_TIMEOUT = Duration.ofMillis(250);
 
     private final StoreType type;
     private final StoreContext store;
@@ -125,6 +124,11 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     public @Nullable V get(K key) {
         Siblings siblings = lookup(encodeKey(key));
         return siblings == null ? null : decoder.visibleValue(siblings, onUnreadable(key));
+    }
+
+    @Override
+    public Mono<V> getLatest(K key) {
+        return store.reader().read(store, Mono.fromSupplier(() -> get(key)));
     }
 
     private Consumer<Throwable> onUnreadable(K key) {
@@ -268,7 +272,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             return write;
         }
         // The wait fails only before the bind or after a stop, neither of which undoes the write.
-        Mono<Void> wait = Mono.defer(() -> await(Replicas.to(1), VISIBILITY_TIMEOUT, What.VISIBLE))
+        Mono<Void> wait = Mono.defer(() -> await(Replicas.to(1), ReadLease.LENGTH, What.VISIBLE))
                 .onErrorComplete(IllegalStateException.class);
         return write.singleOptional().flatMap(result -> wait.then(Mono.justOrEmpty(result)));
     }
@@ -296,24 +300,41 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     @Override
     public Mono<Boolean> touch(K key) {
+        return renew(key, null);
+    }
+
+    @Override
+    public Mono<Boolean> touch(K key, Duration timeToLive) {
+        return renew(key, Objects.requireNonNull(timeToLive, "timeToLive"));
+    }
+
+    private Mono<Boolean> renew(K key, @Nullable Duration timeToLive) {
         return visible(Mono.defer(() -> {
             checkExpiring();
+            if (timeToLive != null) {
+                expiringCodec(timeToLive); // validates it as a put does
+            }
             Bytes encoded = encodeKey(key);
             return writer.decideAndGet(encoded, encoded.length(), (entries, found) -> {
                 Siblings siblings = unexpired(entries.get(encoded));
                 found.accept(siblings != null);
-                return siblings == null ? List.of() : writer.withinBudget(entries, renewals(encoded, siblings));
+                return siblings == null
+                        ? List.of()
+                        : writer.withinBudget(entries, renewals(encoded, siblings, timeToLive));
             });
         }));
     }
 
-    private List<Input.Write> renewals(Bytes key, Siblings siblings) {
+    private List<Input.Write> renewals(Bytes key, Siblings siblings, @Nullable Duration timeToLive) {
         Bytes stored = store.view().encodings(key).get(0);
         List<Input.Write> renewals = new ArrayList<>(1);
         for (Sibling sibling : options.conflicts().isTold() ? siblings.latestFirst() : List.of(siblings.winner())) {
             Bytes written = TypedValue.read(sibling.value()).content();
-            Bytes value = new TypedValue(type.number(), false, timeToLive(sibling), written).toBytes();
-            renewals.add(0, writer.write(stored, TypedValue.renewal(value))); // the winner stays the latest
+            Bytes original = TypedValue.isRenewal(sibling.value())
+                    ? TypedValue.original(sibling.value())
+                    : new TypedValue(type.number(), false, timeToLive(sibling), written).toBytes();
+            long millis = timeToLive == null ? timeToLive(sibling) : timeToLive.toMillis();
+            renewals.add(0, writer.write(stored, TypedValue.renewal(original, millis))); // the winner stays the latest
         }
         return renewals;
     }
@@ -411,7 +432,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
                     return writer.withinBudget(
                             entries,
                             expiring instanceof Sibling only && unchanged != null && Objects.equals(unchanged, value)
-                                    ? renewals(key, only)
+                                    ? renewals(key, only, null)
                                     : writer.resolve(entries, write));
                 });
         return written.then(Mono.justOrEmpty(next));

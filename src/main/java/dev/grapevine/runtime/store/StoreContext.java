@@ -18,6 +18,7 @@ import reactor.core.scheduler.Scheduler;
  * @param ingress accepts writes
  * @param budget limits the growth of all stores
  * @param confirmations tracks calls that wait for other members
+ * @param reader holds the read lease
  * @param quorum reports whether a majority is present
  * @param isReady whether the initial sync has ended
  * @param ready emits once the initial sync has ended, and is empty if the node stops first
@@ -32,6 +33,7 @@ public record StoreContext(
         WriteIngress ingress,
         StateBudget budget,
         ConfirmationTracker confirmations,
+        LeasedReader reader,
         QuorumView quorum,
         BooleanSupplier isReady,
         Mono<?> ready,
@@ -49,6 +51,7 @@ public record StoreContext(
                 new QuorumWriteGuard(ingress, quorum),
                 budget,
                 confirmations,
+                reader,
                 quorum,
                 isReady,
                 ready,

@@ -1,6 +1,8 @@
 package dev.grapevine.spring.hibernate;
 
-/** A cached value. It is current while neither its slot nor its role's has changed since it was read. */
+import org.jspecify.annotations.Nullable;
+
+/** A cached value. The {@link SlotTable} decides whether it is current. */
 final class CacheEntry {
 
     /** How the transaction that made an entry has ended. */
@@ -17,6 +19,14 @@ final class CacheEntry {
     private final boolean mayBeDirty;
     /** When its transaction began, which defeats a load that races with a commit. */
     volatile long since;
+
+    // These are set before the entry is cached.
+    /** Whether its transaction wrote the value, so that it cannot have come from a replica. */
+    boolean isWritten;
+
+    boolean isFromReadOnly;
+
+    @Nullable Object version;
 
     CacheEntry(Object value, int roleSlot, int slot, Outcome outcome, boolean mayBeDirty, long since) {
         this.value = value;

@@ -1,23 +1,27 @@
 package dev.grapevine.spring.hibernate;
 
+import static dev.grapevine.spring.hibernate.ChangeTracker.origins;
+
 import dev.grapevine.Grapevine;
 import dev.grapevine.cache.SharedCaches;
-import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.peer.ReadLease;
+import dev.grapevine.protocol.peer.ReadLease.Term;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.request.CallOptions;
-import dev.grapevine.request.RequestService;
 import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,120 +31,156 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Permits the use of the cache for a short time after this instance has caught up with every member's evictions.
- *
- * <p>A commit waits just as long for a member that does not answer. So when it returns, that member has stopped reading
- * from its cache. The lease covers only roles that all members cache, since the others send no evictions for them.
+ * Renews this instance's {@link ReadLease} of the cache, and grants those of the others. Without a lease, reads go to the
+ * database. A lease covers only the roles that all members cache, since the others announce no changes of them.
  */
 final class CacheLease {
 
     private static final Logger LOG = LoggerFactory.getLogger(CacheLease.class);
 
-    /** A member that has left still serves its last requests. */
-    private static final long DEPARTURE_NANOS = Duration.ofSeconds(30).toNanos();
-
     private static final long WARNING_NANOS = Duration.ofSeconds(10).toNanos();
 
-    private record Grant(long start, Set<Integer> unshared) {}
-
-    private record Peer(String name, Set<Integer> roles, long seenAt) {}
+    private record Grant(Term term, Set<Integer> roles) {
+        static final Grant NONE = new Grant(Term.NONE, Set.of());
+    }
 
     private final ManagedNode managed;
     private final Grapevine node;
     private final SharedCaches caches;
     private final ChangeTracker tracker;
-    private final RequestService<String, String> service;
-    private final Duration length;
     private final boolean checksRoles;
     private final boolean isSimulated;
-    private final LongSupplier nanos;
     private final Map<Integer, String> roles = new ConcurrentHashMap<>();
-    private final Map<Origin, Peer> peers = new ConcurrentHashMap<>();
-    private volatile @Nullable Grant grant;
+    private volatile Grant grant = Grant.NONE;
     private volatile boolean isFailing;
     private CompletableFuture<Void> renewal = CompletableFuture.completedFuture(null);
     private @Nullable Long bypassedSince;
+    private long reportedAt;
     private boolean hasWarned;
 
     /** @param isSimulated whether the node makes no progress while a caller waits, so that no peers are asked */
-    CacheLease(
-            ManagedNode node,
-            SharedCaches caches,
-            ChangeTracker tracker,
-            Duration length,
-            boolean checksRoles,
-            boolean isSimulated,
-            LongSupplier nanos) {
+    CacheLease(ManagedNode node, SharedCaches caches, ChangeTracker tracker, boolean checksRoles, boolean isSimulated) {
         this.managed = node;
         this.node = node.grapevine();
         this.caches = caches;
         this.tracker = tracker;
-        this.service = this.node.service("grapevine.hibernate", Codecs.utf8(), Codecs.utf8());
-        this.length = length;
         this.checksRoles = checksRoles;
         this.isSimulated = isSimulated;
-        this.nanos = nanos;
     }
 
     /** Records that this instance caches a role, and returns its cluster-wide number. */
     int add(String role) {
-        roles.put(role.hashCode(), role);
+        if (roles.put(role.hashCode(), role) == null) {
+            grant = Grant.NONE;
+        }
         return role.hashCode();
     }
 
     /** Answers the other members until the node stops. */
     Mono<Void> serve() {
-        return managed.step(any -> service.serve(request -> Mono.just(
-                        roles.keySet().stream().map(role -> role + " ").collect(Collectors.joining()) + "\n"
-                                + caches.evictionMark()))
-                .then());
+        return managed.step(any -> {
+            followMembers();
+            return Mono.when(
+                    tracker.service.serve(request -> Mono.justOrEmpty(answer(request.sender(), request.value()))),
+                    tracker.previousService.serve(request -> Mono.just(
+                            roles.keySet().stream().map(role -> role + " ").collect(Collectors.joining()) + "\n"
+                                    + caches.evictionMark())));
+        });
     }
 
-    /** Waits for the renewal of an expired lease, unless the last one has failed. */
-    boolean covers(int role) {
-        if (managed.isMock() || node.currentState().compareTo(JoinState.LEFT) >= 0) {
-            return false; // commits do not wait for a member that has left
+    /** An instance without reads must also learn what a member caches, before that member has gone. */
+    private void followMembers() {
+        node.membership()
+                .filter(event ->
+                        !isSimulated && !event.member().id().equals(node.self().id()))
+                .subscribe(event -> {
+                    boolean hasLeft = event.type() == MembershipEvent.Type.LEFT;
+                    tracker.writers.seen(event.member(), hasLeft);
+                    if (hasLeft || event.type() == MembershipEvent.Type.DIED) {
+                        renew();
+                    }
+                });
+        node.ready().doOnSuccess(ready -> renew()).onErrorComplete().subscribe();
+    }
+
+    /** The order matters: a commit locks before it looks for grants, and evicts before it unlocks. */
+    private @Nullable LeaseMessage answer(Member sender, LeaseMessage request) {
+        tracker.writers.locked(sender, request.locks(), tracker.nanos());
+        if (request.lease() == 0) {
+            return null;
+        }
+        boolean isGranted = tracker.confirmer.grant(sender.origin(), request.lease(), peers().keySet());
+        return new LeaseMessage(
+                isGranted ? tracker.leaseLength.toNanos() : 0,
+                tracker.slots.ownLocks(tracker.nanos()),
+                List.copyOf(roles.keySet()),
+                caches.evictionMark());
+    }
+
+    /** Includes the members that have left and still run. */
+    private Map<Origin, Member> peers() {
+        Map<Origin, Member> peers = new TreeMap<>();
+        Stream.concat(node.members().stream(), tracker.service.responders().stream())
+                .filter(member ->
+                        !isSimulated && !member.id().equals(node.self().id()))
+                .forEach(member -> peers.put(member.origin(), member));
+        return peers;
+    }
+
+    /** Waits for the renewal of an expired lease, unless the last wait was in vain. */
+    boolean covers(int role, long now) {
+        if (coversAt(role, now)) {
+            return true;
+        } else if (!isFailing && !grant.term.isValid(now)) {
+            Waiter.awaitAtMost(pendingRenewal(), tracker.leaseLength);
+            isFailing = !grant.term.isValid(tracker.nanos());
+        }
+        return !isFailing && coversAt(role, tracker.nanos());
+    }
+
+    /** Returns whether a role may be read from the cache, and starts a renewal that is due. */
+    boolean coversAt(int role, long now) {
+        if (managed.isMock() || hasLeft()) {
+            return false;
         }
         Grant current = grant;
-        if (current == null || age(current) >= length.toNanos() * 2 / 5) {
-            boolean mayWait = !isFailing;
-            CompletableFuture<Void> next = renew();
-            if (mayWait && (current == null || age(current) >= length.toNanos())) {
-                Waiter.awaitAtMost(Mono.fromFuture(next, true), length);
-            }
-            current = grant;
-            if (current == null || age(current) >= length.toNanos()) {
-                isFailing = !next.isDone() || isFailing;
-                return false;
-            }
+        if (current.term.isDue(now)) {
+            renew();
         }
-        return !current.unshared.contains(role);
+        return current.term.isValid(now) && current.roles.contains(role);
     }
 
-    private long age(Grant current) {
-        return nanos.getAsLong() - current.start;
+    private boolean hasLeft() {
+        return node.currentState().compareTo(JoinState.LEFT) >= 0;
     }
 
-    private synchronized CompletableFuture<Void> renew() {
-        if (renewal.isDone()) {
-            String obstacle = obstacle();
-            if (obstacle != null) {
-                report(obstacle);
-                return renewal;
-            }
-            long start = nanos.getAsLong();
-            renewal = Flux.fromIterable(isSimulated ? List.<Member>of() : node.members())
-                    .filter(member -> !member.id().equals(node.self().id()))
-                    .flatMap(member -> catchUp(member, start), Integer.MAX_VALUE)
-                    .then(Mono.<Void>fromRunnable(() -> granted(start)))
-                    .doOnError(error -> {
-                        isFailing = true;
-                        report(error.getMessage());
-                    })
-                    .onErrorComplete()
-                    .toFuture();
+    private synchronized Mono<Void> pendingRenewal() {
+        return Mono.fromFuture(renewal, true);
+    }
+
+    private synchronized void renew() {
+        if (!renewal.isDone() || hasLeft()) {
+            return;
         }
-        return renewal;
+        Map<Origin, Member> peers = peers();
+        long start = tracker.nanos();
+        tracker.writers.update(origins(node.members()), peers, grant.term.isValid(start), start);
+        String obstacle = obstacle();
+        if (obstacle != null) {
+            report(obstacle);
+            return;
+        }
+        LeaseMessage request = tracker.request(ReadLease.view(node.self().origin(), peers.keySet()));
+        Set<Origin> current = origins(tracker.service.responders());
+        Set<Origin> previous = origins(tracker.previousService.responders());
+        renewal = Flux.fromIterable(peers.values())
+                .flatMap(peer -> catchUp(peer, ask(peer, request, current, previous)), Integer.MAX_VALUE)
+                .reduce(Math::min)
+                .defaultIfEmpty(tracker.leaseLength.toNanos())
+                .filter(length -> length > 0)
+                .doOnNext(length -> granted(new Term(start, length)))
+                .then()
+                .toFuture();
     }
 
     private @Nullable String obstacle() {
@@ -157,51 +197,62 @@ final class CacheLease {
         }
     }
 
-    private Mono<Void> catchUp(Member member, long now) {
-        if (service.responders().stream().noneMatch(responder -> responder.id().equals(member.id()))) {
-            peers.compute(
-                    member.origin(), (origin, old) -> new Peer(member.name(), old == null ? Set.of() : old.roles, now));
-            return Mono.empty();
+    /** Empty for a member that offers neither the current service nor the previous one. */
+    private Mono<LeaseMessage> ask(Member peer, LeaseMessage request, Set<Origin> current, Set<Origin> previous) {
+        CallOptions options = CallOptions.defaults().withMember(peer).withTimeout(tracker.leaseLength);
+        if (current.contains(peer.origin()) || tracker.writers.grantsLeases(peer)) {
+            return tracker.service
+                    .with(options)
+                    .request(request)
+                    .doOnNext(reply -> tracker.writers.locked(peer, reply.locks(), tracker.nanos()));
         }
-        return service.with(CallOptions.defaults().withMember(member).withTimeout(length))
-                .request("")
-                .flatMap(reply -> {
-                    String[] lines = reply.split("\n", -1);
-                    Set<Integer> cached = Stream.of(lines[0].split(" "))
-                            .filter(role -> !role.isEmpty())
-                            .map(Integer::valueOf)
-                            .collect(Collectors.toSet());
-                    peers.put(member.origin(), new Peer(member.name(), cached, now));
-                    return caches.awaitEvictions(lines[1]);
-                });
+        return previous.contains(peer.origin())
+                ? tracker.previousService
+                        .with(options)
+                        .request("")
+                        .map(reply -> LeaseMessage.ofPreviousRelease(reply, tracker.leaseLength))
+                : Mono.empty();
     }
 
-    private void granted(long start) {
-        if (peers.values().removeIf(peer -> start - peer.seenAt > DEPARTURE_NANOS)) {
-            tracker.clear(); // its destroy methods may have committed after its node had stopped
-        }
-        Set<Integer> unshared = new HashSet<>();
+    /** Emits the length of the peer's grant, or 0, when its evictions have been applied. */
+    private Mono<Long> catchUp(Member peer, Mono<LeaseMessage> answer) {
+        return answer.flatMap(reply -> {
+                    tracker.writers.caches(peer, reply.roles());
+                    if (reply.lease() == 0) {
+                        report(peer.name() + " sees other members, or finds this one too slow");
+                    }
+                    return caches.awaitEvictions(reply.mark()).thenReturn(reply.lease());
+                })
+                .doOnError(error -> report(String.valueOf(error.getMessage())))
+                .onErrorReturn(0L);
+    }
+
+    private void granted(Term term) {
+        Set<Integer> shared = new HashSet<>();
         String reason = null;
-        for (Peer peer : peers.values()) {
-            for (Map.Entry<Integer, String> role : roles.entrySet()) {
-                if (checksRoles && !peer.roles.contains(role.getKey()) && unshared.add(role.getKey())) {
-                    reason = peer.name + " does not cache " + role.getValue() + ". If that member never changes this"
-                            + " data, set grapevine.hibernate.check-members=false";
-                }
+        for (Map.Entry<Integer, String> role : roles.entrySet()) {
+            Optional<String> lacking = checksRoles ? tracker.writers.lacking(role.getKey()) : Optional.empty();
+            if (lacking.isEmpty()) {
+                shared.add(role.getKey());
+            } else {
+                reason = lacking.get() + " does not cache " + role.getValue() + ". If that member never changes this"
+                        + " data, set grapevine.hibernate.check-members=false";
             }
         }
-        grant = new Grant(start, unshared);
-        isFailing = nanos.getAsLong() - start >= length.toNanos();
+        grant = new Grant(term, shared);
+        isFailing = !term.isValid(tracker.nanos());
         report(reason);
     }
 
     /** Warns once of a bypass that lasts. */
     private synchronized void report(@Nullable String reason) {
-        long now = nanos.getAsLong();
+        long now = tracker.nanos();
+        boolean wasIdle = now - reportedAt > WriterTable.DEPARTURE_NANOS;
+        reportedAt = now;
         if (reason == null) {
             bypassedSince = null;
             hasWarned = false;
-        } else if (bypassedSince == null) {
+        } else if (bypassedSince == null || wasIdle) {
             bypassedSince = now;
         } else if (!hasWarned && now - bypassedSince >= WARNING_NANOS) {
             hasWarned = true;

@@ -4,108 +4,159 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.cache.SharedCache;
 import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.internal.Hashes;
+import dev.grapevine.internal.InternalNames;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.runtime.call.LocalHandlers;
+import dev.grapevine.runtime.call.PeerConfirmer;
+import dev.grapevine.spring.hibernate.SlotTable.Lock;
 import dev.grapevine.spring.support.Waiter;
-import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.time.LocalDate;
-import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.UUID;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
 import reactor.util.context.Context;
 
 /**
- * Records when data last changed anywhere in the cluster. Tables, roles and keys are hashed to slots, and only slots
- * are sent. Each instance stamps them with its own logical clock, so neither keys nor clocks cross the network.
+ * Carries this instance's changes to every member's {@link SlotTable}.
+ *
+ * <p>Before the database commits, a transaction locks its slots, and waits as the {@link ReadLease} demands. Afterwards it
+ * publishes them as evictions and unlocks them, without waiting. A member that was skipped learns the one or the other
+ * when it renews its lease: the reply has the writer's locks, and then its latest eviction.
  */
 final class ChangeTracker {
 
     private static final Logger LOG = LoggerFactory.getLogger(ChangeTracker.class);
 
-    private static final int SLOTS = 1 << 18;
-    /** Tables have the lowest slots, and are stamped first. Otherwise a cached query could restore an old entity. */
-    private static final int TABLE_SLOTS = 1 << 12;
     /** Keeps the shared cache's log of evictions small. */
     private static final int SLOTS_PER_EVICTION = 16;
 
-    private final AtomicLong clock = new AtomicLong();
-    private final AtomicLongArray changedAt = new AtomicLongArray(SLOTS);
+    /** Under load, the next commit's locks carry a release within this time, and it needs no message of its own. */
+    private static final Duration RELEASE_DELAY = Duration.ofMillis(2);
+
+    private static final Context UNTIL_STOP = Context.of(LocalHandlers.NEEDED_UNTIL_STOP, true);
+
+    final SlotTable slots;
+    final WriterTable writers;
+    final RequestService<LeaseMessage, LeaseMessage> service;
+    /** The lease service of 0.7.0. */
+    final RequestService<String, String> previousService;
+
+    final PeerConfirmer<LeaseMessage> confirmer;
+    final Duration leaseLength;
+
     private final AtomicBoolean hasWarned = new AtomicBoolean();
+    private final AtomicBoolean isReleasePlanned = new AtomicBoolean();
+    private final AtomicBoolean owesRelease = new AtomicBoolean();
     private final Grapevine node;
     private final Duration wait;
+    private final Scheduler scheduler;
     private final SharedCache<byte[]> shared;
-    private volatile long clearedAt;
 
-    ChangeTracker(Grapevine node, SharedCaches caches, Duration wait) {
+    ChangeTracker(Grapevine node, SharedCaches caches, Duration wait, Duration replicaLag, Scheduler scheduler) {
         this.node = node;
         this.wait = wait;
-        this.shared = caches.registerTracked("grapevine.hibernate", Codecs.byteArray(), this::received, this::clear);
+        this.scheduler = scheduler;
+        this.leaseLength = wait.isZero() ? ReadLease.LENGTH : wait;
+        this.slots = new SlotTable(replicaLag, scheduler.now(TimeUnit.NANOSECONDS));
+        this.writers = new WriterTable(slots);
+        this.service = node.service(InternalNames.HIBERNATE_LEASES, LeaseMessage.CODEC, LeaseMessage.CODEC);
+        this.previousService = node.service("grapevine.hibernate", Codecs.utf8(), Codecs.utf8());
+        this.confirmer =
+                new PeerConfirmer<>(service, () -> request(0), node::self, node::maxLinks, leaseLength, scheduler);
+        this.shared = caches.registerTracked(
+                "grapevine.hibernate", Codecs.byteArray(), this::received, () -> slots.clear(nanos()));
     }
 
-    /** Ignores the schema, which a deploy may add to the mapping. */
-    static int tableSlot(Object table) {
-        String name = table.toString();
-        return name.substring(name.lastIndexOf('.') + 1).hashCode() & (TABLE_SLOTS - 1);
-    }
-
-    /** Returns the slot of an id within a role, or of the whole role for null. All versions must compute the same. */
-    static int slot(int role, @Nullable Object id) {
-        return TABLE_SLOTS + Math.floorMod(Hashes.mix64(Hashes.mix64(role) + hash(id)), SLOTS - TABLE_SLOTS);
-    }
-
-    /** Hibernate's own hashes can differ between JVMs, as for enums. Ids of other types share their role's slot. */
-    private static long hash(@Nullable Object id) {
-        if (id instanceof Long || id instanceof Integer || id instanceof Short || id instanceof BigInteger) {
-            return ((Number) id).longValue() + Hashes.GOLDEN_GAMMA;
-        } else if (id instanceof String || id instanceof UUID || id instanceof LocalDate || id instanceof Enum) {
-            return Hashes.fnvOfChars(id instanceof Enum<?> constant ? constant.name() : id.toString());
-        } else if (id instanceof Object[] parts) {
-            return Arrays.stream(parts).mapToLong(ChangeTracker::hash).reduce(0, (a, b) -> Hashes.mix64(a) + b);
-        }
-        return id instanceof byte[] bytes ? Arrays.hashCode(bytes) : 0;
+    long nanos() {
+        return scheduler.now(TimeUnit.NANOSECONDS);
     }
 
     long now() {
-        return clock.incrementAndGet();
+        return slots.timestamp(nanos());
     }
 
-    long lastChange(int slot) {
-        return Math.max(clearedAt, changedAt.get(slot));
+    LeaseMessage request(long view) {
+        return new LeaseMessage(view, slots.ownLocks(nanos()), List.of(), "");
     }
 
-    long lastChange(CacheEntry entry) {
-        return Math.max(lastChange(entry.slot), changedAt.get(entry.roleSlot));
+    /** Locks slots, and returns when no instance serves them. */
+    Lock lock(Collection<Integer> changed) {
+        Lock lock = slots.lock(changed, nanos());
+        await(sendLocks());
+        return lock;
     }
 
-    /**
-     * Stamps slots on all instances.
-     *
-     * @param slots in ascending order
-     * @param written the new values, which outlast this change unless another one has raced with it
-     */
-    void publish(List<Integer> slots, List<CacheEntry> written) {
-        synchronized (this) {
-            List<CacheEntry> current = written.stream()
-                    .filter(entry -> entry.since > lastChange(entry))
-                    .toList();
-            slots.forEach(slot -> changedAt.set(slot, now()));
-            current.forEach(entry -> entry.since = now());
+    Mono<Void> sendLocks() {
+        return Mono.defer(() -> {
+                    owesRelease.set(false);
+                    return wait.isZero() ? Mono.empty() : confirmer.confirm(wait, writers::hasLeft);
+                })
+                .contextWrite(UNTIL_STOP);
+    }
+
+    /** Announces changes that may have been committed. It waits only if the lock does not cover them. */
+    void commit(@Nullable Lock lock, Collection<Integer> changed, List<CacheEntry> written) {
+        publish(changed, written);
+        if (lock == null || !unlock(lock) || !lock.slots().containsAll(changed)) {
+            unlock(lock(changed));
         }
-        for (int from = 0; from < slots.size(); from += SLOTS_PER_EVICTION) {
-            List<Integer> part = slots.subList(from, Math.min(slots.size(), from + SLOTS_PER_EVICTION));
+        if (hasPeerOfPreviousRelease()) {
+            await(shared.awaitPeers(wait).contextWrite(UNTIL_STOP)); // 0.7.0 takes no locks
+        }
+    }
+
+    private boolean hasPeerOfPreviousRelease() {
+        Set<Origin> current = origins(service.responders());
+        return previousService.responders().stream()
+                .map(Member::origin)
+                .anyMatch(peer ->
+                        !current.contains(peer) && !peer.equals(node.self().origin()));
+    }
+
+    static Set<Origin> origins(List<Member> members) {
+        return members.stream().map(Member::origin).collect(Collectors.toSet());
+    }
+
+    private boolean unlock(Lock lock) {
+        boolean wasHeld = slots.unlock(lock);
+        owesRelease.set(true);
+        if (!isReleasePlanned.getAndSet(true)) {
+            Mono.delay(RELEASE_DELAY, scheduler)
+                    .doOnNext(due -> isReleasePlanned.set(false))
+                    .filter(due -> owesRelease.get())
+                    .flatMap(due -> sendLocks())
+                    .onErrorComplete(RejectedExecutionException.class) // the application has stopped
+                    .subscribe();
+        }
+        return wasHeld;
+    }
+
+    /** Calls {@link SlotTable#stamp} on all instances, without waiting for the others. */
+    void publish(Collection<Integer> changed, List<CacheEntry> written) {
+        slots.stamp(changed, written, nanos());
+        List<Integer> all = List.copyOf(changed);
+        for (int from = 0; from < all.size(); from += SLOTS_PER_EVICTION) {
+            List<Integer> part = all.subList(from, Math.min(all.size(), from + SLOTS_PER_EVICTION));
             ByteBuffer out = ByteBuffer.allocate(Integer.BYTES * part.size());
             part.forEach(out::putInt);
             shared.evictElsewhere(out.array());
@@ -113,7 +164,7 @@ final class ChangeTracker {
     }
 
     /** Also waits on an interrupted thread and a draining node, since tasks commit there during a shutdown. */
-    void awaitPeers() {
+    private void await(Mono<Void> confirmation) {
         if (node.currentState() == JoinState.STOPPED) {
             if (!hasWarned.getAndSet(true)) {
                 LOG.warn(
@@ -122,51 +173,55 @@ final class ChangeTracker {
             }
         } else if (!wait.isZero()) {
             boolean isInterrupted = Thread.interrupted();
-            Waiter.awaitAtMost(
-                    shared.awaitPeers(wait).contextWrite(Context.of(LocalHandlers.NEEDED_UNTIL_STOP, true)),
-                    wait.multipliedBy(2));
+            Waiter.awaitAtMost(confirmation, wait.multipliedBy(2));
             if (isInterrupted) {
                 Thread.currentThread().interrupt();
             }
         }
     }
 
-    /**
-     * Publishes a change whose transaction Hibernate does not see, such as one in JDBC. If Spring manages a transaction
-     * on this thread, it is published again at its end, because until then others can cache the old state.
-     */
-    void publishAndAwait(List<Integer> slots) {
-        publish(slots, List.of());
+    /** Announces a change whose transaction Hibernate does not see, such as one in JDBC. */
+    void publishAndAwait(List<Integer> changed) {
+        if (joinSpringTransaction(changed)) {
+            publish(changed, List.of());
+        } else {
+            commit(null, changed, List.of());
+        }
+    }
+
+    /** Adds changes to the transaction that Spring manages on this thread, and returns whether there is one. */
+    boolean joinSpringTransaction(List<Integer> changed) {
         if (!TransactionSynchronizationManager.isSynchronizationActive()) {
-            awaitPeers();
-            return;
+            return false;
         }
         for (TransactionSynchronization registered : TransactionSynchronizationManager.getSynchronizations()) {
-            if (registered instanceof Repetition repetition && repetition.tracker == this) {
-                repetition.slots.addAll(slots);
-                return;
+            if (registered instanceof SpringCommit commit && commit.tracker == this) {
+                commit.changed.addAll(changed);
+                return true;
             }
         }
-        TransactionSynchronizationManager.registerSynchronization(new Repetition(this, new TreeSet<>(slots)));
+        TransactionSynchronizationManager.registerSynchronization(
+                new SpringCommit(this, new TreeSet<>(changed), new AtomicReference<>()));
+        return true;
     }
 
-    private record Repetition(ChangeTracker tracker, SortedSet<Integer> slots) implements TransactionSynchronization {
+    private record SpringCommit(ChangeTracker tracker, SortedSet<Integer> changed, AtomicReference<@Nullable Lock> lock)
+            implements TransactionSynchronization {
+        @Override
+        public void beforeCommit(boolean readOnly) {
+            lock.set(tracker.lock(changed));
+        }
+
         @Override
         public void afterCompletion(int status) {
-            tracker.publish(List.copyOf(slots), List.of());
-            tracker.awaitPeers();
+            tracker.commit(lock.get(), changed, List.of());
         }
     }
 
-    private synchronized void received(byte[] slots) {
-        for (ByteBuffer in = ByteBuffer.wrap(slots); in.remaining() >= Integer.BYTES; ) {
-            changedAt.set(in.getInt() & (SLOTS - 1), now());
-        }
-    }
-
-    synchronized void clear() {
-        clearedAt = Long.MAX_VALUE; // a transaction that begins after the next line must not find old entries
-        clearedAt = now();
+    private void received(byte[] key) {
+        ByteBuffer in = ByteBuffer.wrap(key);
+        slots.stamp(
+                Stream.generate(in::getInt).limit(key.length / Integer.BYTES).toList(), List.of(), nanos());
     }
 
     void close() {

@@ -1,6 +1,7 @@
 package dev.grapevine.spring.hibernate;
 
 import dev.grapevine.cache.SharedCaches;
+import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.cache.GrapevineCacheAutoConfiguration;
@@ -12,13 +13,13 @@ import dev.grapevine.spring.support.UnquotingBindHandler;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import jakarta.persistence.EntityManagerFactory;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongSupplier;
 import org.hibernate.Version;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -39,8 +40,6 @@ import reactor.core.scheduler.Scheduler;
 @Import({DaemonPools.class, ManagedNode.class})
 class GrapevineHibernateAutoConfiguration {
 
-    private static final Duration DEFAULT_WAIT = Duration.ofMillis(250);
-
     @Bean
     HibernateCache grapevineHibernateCache(
             ManagedNode node,
@@ -51,19 +50,27 @@ class GrapevineHibernateAutoConfiguration {
             ApplicationContext context) {
         checkVersion(Version.getVersionString());
         Scheduler clock = scheduler.getIfAvailable(() -> pools.scheduler("grapevine-hibernate-", 1));
-        LongSupplier nanos = () -> clock.now(TimeUnit.NANOSECONDS);
         boolean isSimulated = context.containsBean("grapevineSimulatedNode");
         Duration wait = UnquotingBindHandler.bind(context.getEnvironment(), "grapevine.eviction-wait", Duration.class)
-                .orElseGet(() -> DEFAULT_WAIT);
-        Duration length = wait.isZero() ? DEFAULT_WAIT : wait;
-        ChangeTracker tracker = new ChangeTracker(node.grapevine(), caches, isSimulated ? Duration.ZERO : wait);
-        CacheLease lease = new CacheLease(node, caches, tracker, length, properties.checkMembers(), isSimulated, nanos);
-        return new HibernateCache(tracker, lease, properties, nanos);
+                .orElseGet(() -> ReadLease.LENGTH);
+        ChangeTracker tracker = new ChangeTracker(
+                node.grapevine(), caches, isSimulated ? Duration.ZERO : wait, properties.replicaLag(), clock);
+        CacheLease lease = new CacheLease(node, caches, tracker, properties.checkMembers(), isSimulated);
+        return new HibernateCache(tracker, lease, properties);
     }
 
     @Bean
-    ApplicationRunner grapevineHibernateRegionCheck(HibernateCache cache) {
-        return arguments -> cache.warnOfUnknownRegions();
+    ApplicationRunner grapevineHibernateRegionCheck(HibernateCache cache, ConfigurableListableBeanFactory beans) {
+        return arguments -> {
+            for (String name : beans.getBeanNamesForType(EntityManagerFactory.class, false, false)) {
+                if (beans.containsSingleton(name)) { // a lazy one must not be started
+                    HibernateCache.warnIfUnconfigured(
+                            name,
+                            beans.getBean(name, EntityManagerFactory.class).getProperties());
+                }
+            }
+            cache.warnOfUnknownRegions();
+        };
     }
 
     /** Another major version may report changes through other methods, and entries would then stay stale. */

@@ -14,6 +14,8 @@ import org.springframework.boot.convert.DurationStyle;
  * @param enabled Whether Hibernate's second-level cache and query cache use Grapevine.
  * @param maxEntries Maximum number of entries of each region.
  * @param timeToLive How long an entry is kept, which bounds the effect of changes that bypass Hibernate.
+ * @param replicaLag How far a database replica may lag. What is loaded this soon after a change is cached only until
+ *     this time has passed.
  * @param checkMembers Whether to cache only what every member caches. Turn it off if the cluster has members of another
  *     application that never change the cached data.
  * @param regionMaxEntries Maximum number of entries of single regions, by name.
@@ -24,6 +26,7 @@ record GrapevineHibernateProperties(
         @DefaultValue("false") boolean enabled,
         @DefaultValue("10000") long maxEntries,
         @DefaultValue("1h") Duration timeToLive,
+        @DefaultValue("1s") Duration replicaLag,
         @DefaultValue("true") boolean checkMembers,
         @DefaultValue Map<String, Long> regionMaxEntries,
         @DefaultValue Map<String, String> regionTimeToLive) {
@@ -31,6 +34,10 @@ record GrapevineHibernateProperties(
     GrapevineHibernateProperties {
         Arguments.atLeast(0, maxEntries, "grapevine.hibernate.max-entries");
         Arguments.positive(timeToLive, "grapevine.hibernate.time-to-live");
+        if (replicaLag.isNegative() || replicaLag.compareTo(Duration.ofDays(1)) > 0) {
+            throw new IllegalArgumentException(
+                    "grapevine.hibernate.replica-lag must be between 0 and 1d, but was " + replicaLag);
+        }
         regionMaxEntries.forEach(
                 (name, max) -> Arguments.atLeast(0, max, "grapevine.hibernate.region-max-entries." + name));
         regionTimeToLive.forEach(GrapevineHibernateProperties::parse);

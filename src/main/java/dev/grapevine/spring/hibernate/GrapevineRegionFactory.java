@@ -1,6 +1,7 @@
 package dev.grapevine.spring.hibernate;
 
 import com.github.benmanes.caffeine.cache.Cache;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.hibernate.boot.spi.SessionFactoryOptions;
@@ -23,6 +24,7 @@ import org.hibernate.cache.spi.support.AbstractRegion;
 import org.hibernate.cache.spi.support.QueryResultsRegionTemplate;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SharedSessionContractImplementor;
+import org.jspecify.annotations.Nullable;
 
 /** Builds the regions of one session factory. */
 final class GrapevineRegionFactory extends AbstractRegionFactory {
@@ -59,7 +61,7 @@ final class GrapevineRegionFactory extends AbstractRegionFactory {
     public QueryResultsRegion buildQueryResultsRegion(String name, SessionFactoryImplementor factory) {
         // Query regions are created on demand, so all of them are one role.
         RegionStorage storage =
-                new RegionStorage(cache, cache.newRegion(name), cache.lease.add("queries"), name, key -> name);
+                new RegionStorage(cache, cache.newRegion(name), cache.lease.add("queries"), name, key -> name, null);
         return new QueryResultsRegionTemplate(name, this, storage);
     }
 
@@ -80,26 +82,38 @@ final class GrapevineRegionFactory extends AbstractRegionFactory {
 
         @Override
         protected EntityDataAccess generateEntityAccess(EntityDataCachingConfig config) {
-            return access("entity ", config, getEffectiveKeysFactory()::getEntityId, false);
+            Comparator<?> versions =
+                    config.isVersioned() ? config.getVersionComparatorAccess().get() : null;
+            return access("entity ", config, getEffectiveKeysFactory()::getEntityId, versions, false);
         }
 
         @Override
         protected CollectionDataAccess generateCollectionAccess(CollectionDataCachingConfig config) {
             boolean isAutoEvicted = getOptions().isAutoEvictCollectionCache();
-            return access("collection ", config, getEffectiveKeysFactory()::getCollectionId, isAutoEvicted);
+            return access(
+                    "collection ",
+                    config,
+                    getEffectiveKeysFactory()::getCollectionId,
+                    config.getOwnerVersionComparator(),
+                    isAutoEvicted);
         }
 
         @Override
         protected NaturalIdDataAccess generateNaturalIdAccess(NaturalIdDataCachingConfig config) {
-            return access("natural id ", config, getEffectiveKeysFactory()::getNaturalIdValues, false);
+            return access("natural id ", config, getEffectiveKeysFactory()::getNaturalIdValues, null, false);
         }
 
+        @SuppressWarnings("unchecked") // it gets only the versions of its own role
         private InvalidatingAccess access(
-                String kind, DomainDataCachingConfig config, UnaryOperator<Object> ids, boolean isUnlockAwaited) {
+                String kind,
+                DomainDataCachingConfig config,
+                UnaryOperator<Object> ids,
+                @Nullable Comparator<?> versions,
+                boolean isAutoEvicted) {
             int role = cache.lease.add(kind + config.getNavigableRole().getFullPath());
-            RegionStorage storage = new RegionStorage(cache, entries, role, null, ids);
+            RegionStorage storage = new RegionStorage(cache, entries, role, null, ids, (Comparator<Object>) versions);
             return new InvalidatingAccess(
-                    this, config.getAccessType(), getEffectiveKeysFactory(), storage, isUnlockAwaited);
+                    this, config.getAccessType(), getEffectiveKeysFactory(), storage, isAutoEvicted);
         }
 
         @Override
@@ -117,13 +131,12 @@ final class GrapevineRegionFactory extends AbstractRegionFactory {
 
         @Override
         public Object getFromCache(Object table, SharedSessionContractImplementor session) {
-            int slot = ChangeTracker.tableSlot(table);
-            return CacheTransaction.of(session).hasChanged(slot) ? Long.MAX_VALUE : cache.tracker.lastChange(slot);
+            return CacheTransaction.of(session).cutoff(SlotTable.tableSlot(table));
         }
 
         @Override
         public void putIntoCache(Object table, Object time, SharedSessionContractImplementor session) {
-            int slot = ChangeTracker.tableSlot(table);
+            int slot = SlotTable.tableSlot(table);
             CacheTransaction.of(session).change(slot, slot);
         }
 

@@ -2,11 +2,12 @@ package dev.grapevine.spring.hibernate;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongSupplier;
+import org.hibernate.cfg.CacheSettings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,15 +22,12 @@ final class HibernateCache implements AutoCloseable {
     final ChangeTracker tracker;
     final CacheLease lease;
     private final GrapevineHibernateProperties properties;
-    private final LongSupplier nanos;
     private final Set<String> regions = new ConcurrentSkipListSet<>();
 
-    HibernateCache(
-            ChangeTracker tracker, CacheLease lease, GrapevineHibernateProperties properties, LongSupplier nanos) {
+    HibernateCache(ChangeTracker tracker, CacheLease lease, GrapevineHibernateProperties properties) {
         this.tracker = tracker;
         this.lease = lease;
         this.properties = properties;
-        this.nanos = nanos;
     }
 
     Cache<Object, CacheEntry> newRegion(String name) {
@@ -37,7 +35,7 @@ final class HibernateCache implements AutoCloseable {
         return Caffeine.newBuilder()
                 .maximumSize(properties.regionMaxEntries().getOrDefault(name, properties.maxEntries()))
                 .expireAfterWrite(properties.timeToLiveOf(name))
-                .ticker(nanos::getAsLong)
+                .ticker(tracker::nanos)
                 .executor(Runnable::run)
                 .build();
     }
@@ -51,6 +49,18 @@ final class HibernateCache implements AutoCloseable {
                     "grapevine.hibernate has settings for {}, which apply only if a query uses such a region. The regions so far are {}",
                     unknown,
                     regions);
+        }
+    }
+
+    /** Spring Boot passes its settings only to the factory that it builds itself. */
+    static void warnIfUnconfigured(String bean, Map<String, Object> settings) {
+        if (!(settings.get(CacheSettings.CACHE_REGION_FACTORY) instanceof GrapevineRegionFactory)
+                && !"false".equalsIgnoreCase(String.valueOf(settings.get(CacheSettings.USE_SECOND_LEVEL_CACHE)))) {
+            LOG.warn(
+                    "The entity manager factory '{}' does not use Grapevine's cache, and its commits evict nothing. Apply"
+                            + " the HibernatePropertiesCustomizer beans to its properties, or set {}=false there",
+                    bean,
+                    CacheSettings.USE_SECOND_LEVEL_CACHE);
         }
     }
 

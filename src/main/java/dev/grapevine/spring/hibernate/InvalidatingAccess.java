@@ -1,5 +1,8 @@
 package dev.grapevine.spring.hibernate;
 
+import com.github.benmanes.caffeine.cache.Caffeine;
+import java.util.Collections;
+import java.util.Set;
 import org.hibernate.cache.spi.CacheKeysFactory;
 import org.hibernate.cache.spi.DomainDataRegion;
 import org.hibernate.cache.spi.access.AccessType;
@@ -13,27 +16,34 @@ import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 
-/** Serves all concurrency strategies alike: a write invalidates its key at the commit, and takes no soft lock. */
+/** Serves all concurrency strategies alike: a write adds its key to the {@link CacheTransaction}, which locks it. */
 final class InvalidatingAccess implements EntityDataAccess, CollectionDataAccess, NaturalIdDataAccess {
 
     private final DomainDataRegion region;
     private final AccessType type;
     private final CacheKeysFactory keys;
     private final RegionStorage storage;
-    private final boolean isUnlockAwaited;
+    private final boolean isAutoEvicted;
 
-    /** @param isUnlockAwaited whether Hibernate may unlock the region without a {@link #removeAll} in the transaction */
+    /** Uncommitted natural ids, by identity. A rollback evicts each, but its transaction announces them together. */
+    private final Set<Object> insertedKeys = Collections.newSetFromMap(Caffeine.newBuilder()
+            .weakKeys()
+            .executor(Runnable::run)
+            .<Object, Boolean>build()
+            .asMap());
+
+    /** @param isAutoEvicted whether Hibernate may lock the region without a {@link #removeAll} in the transaction */
     InvalidatingAccess(
             DomainDataRegion region,
             AccessType type,
             CacheKeysFactory keys,
             RegionStorage storage,
-            boolean isUnlockAwaited) {
+            boolean isAutoEvicted) {
         this.region = region;
         this.type = type;
         this.keys = keys;
         this.storage = storage;
-        this.isUnlockAwaited = isUnlockAwaited;
+        this.isAutoEvicted = isAutoEvicted;
     }
 
     @Override
@@ -85,13 +95,13 @@ final class InvalidatingAccess implements EntityDataAccess, CollectionDataAccess
 
     @Override
     public boolean putFromLoad(SharedSessionContractImplementor session, Object key, Object value, Object version) {
-        return storage.putLoaded(key, value, session);
+        return storage.putLoaded(key, value, version, session);
     }
 
     @Override
     public boolean putFromLoad(
             SharedSessionContractImplementor session, Object key, Object value, Object version, boolean isMinimal) {
-        return storage.putLoaded(key, value, session);
+        return storage.putLoaded(key, value, version, session);
     }
 
     /** No instance caches the absence of an entity. */
@@ -104,17 +114,20 @@ final class InvalidatingAccess implements EntityDataAccess, CollectionDataAccess
     /** A natural id may have belonged to another entity. */
     @Override
     public boolean insert(SharedSessionContractImplementor session, Object key, Object value) {
+        insertedKeys.add(key);
         return update(session, key, value);
     }
 
     @Override
-    public boolean afterInsert(SharedSessionContractImplementor session, Object key, Object value, Object version) {
-        return afterInsert(session, key, value);
+    public boolean afterInsert(
+            SharedSessionContractImplementor session, Object key, Object value, @Nullable Object version) {
+        return type != AccessType.NONSTRICT_READ_WRITE && storage.putWritten(key, value, version, session);
     }
 
     @Override
     public boolean afterInsert(SharedSessionContractImplementor session, Object key, Object value) {
-        return storage.putWritten(key, value, session);
+        insertedKeys.remove(key);
+        return afterInsert(session, key, value, null);
     }
 
     @Override
@@ -140,13 +153,14 @@ final class InvalidatingAccess implements EntityDataAccess, CollectionDataAccess
             Object version,
             Object old,
             SoftLock lock) {
-        return afterUpdate(session, key, value, lock);
+        remove(session, key);
+        return afterInsert(session, key, value, version);
     }
 
     @Override
     public boolean afterUpdate(SharedSessionContractImplementor session, Object key, Object value, SoftLock lock) {
         remove(session, key);
-        return type != AccessType.NONSTRICT_READ_WRITE && storage.putWritten(key, value, session);
+        return afterInsert(session, key, value, null);
     }
 
     @Override
@@ -170,24 +184,22 @@ final class InvalidatingAccess implements EntityDataAccess, CollectionDataAccess
         storage.clearCache(session);
     }
 
+    /** A native update locks every region, and its commit then waits once for all of them. */
     @Override
     public @Nullable SoftLock lockRegion() {
-        return null;
+        return isAutoEvicted ? storage.lockAll() : null;
     }
 
-    /** A native update unlocks every region, and its commit then waits once for all of them. */
     @Override
     public void unlockRegion(SoftLock lock) {
-        if (isUnlockAwaited) {
-            storage.evictData();
-        } else {
-            storage.evictWithoutWaiting();
-        }
+        storage.unlockAll(lock);
     }
 
     @Override
     public void evict(Object key) {
-        storage.evictData(key);
+        if (!insertedKeys.remove(key)) {
+            storage.evictData(key);
+        }
     }
 
     @Override

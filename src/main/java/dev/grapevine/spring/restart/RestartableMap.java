@@ -27,6 +27,16 @@ final class RestartableMap<K, V> extends RestartableType<ReplicatedMap<K, V>> im
     }
 
     @Override
+    public Mono<V> getLatest(K key) {
+        return type.get().getLatest(key);
+    }
+
+    @Override
+    public Mono<Boolean> touch(K key, Duration timeToLive) {
+        return type.get().touch(key, timeToLive);
+    }
+
+    @Override
     public Map<K, V> snapshot() {
         return type.get().snapshot();
     }

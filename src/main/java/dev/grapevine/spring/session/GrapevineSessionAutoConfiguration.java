@@ -2,6 +2,7 @@ package dev.grapevine.spring.session;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.runtime.store.LeasedReader;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.GrapevineProperties;
@@ -99,11 +100,9 @@ class GrapevineSessionAutoConfiguration {
                 .orElseGet(() -> Runtime.getRuntime().maxMemory() / 4 * 3);
     }
 
-    /** A majority of two would not survive a restart. */
     private static int majority(Grapevine node) {
         try {
-            int expected = node.currentQuorum().expected();
-            return expected < 3 ? 1 : expected / 2 + 1;
+            return LeasedReader.minMembers(node.currentQuorum().expected());
         } catch (IllegalStateException noExpectedMembers) {
             return 1;
         }

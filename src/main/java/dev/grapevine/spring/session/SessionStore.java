@@ -3,14 +3,17 @@ package dev.grapevine.spring.session;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.replicated.Conflicts;
 import dev.grapevine.replicated.MapChange;
 import dev.grapevine.replicated.MapEvent;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.NotConfirmedException;
+import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.StateFullException;
 import dev.grapevine.replicated.UnreadableEntryException;
+import dev.grapevine.runtime.store.LeasedReader;
 import dev.grapevine.spring.session.SessionEvents.Event;
 import dev.grapevine.spring.support.HealthDetails;
 import java.time.Duration;
@@ -31,6 +34,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
+import reactor.util.context.Context;
 
 /** Loads, saves and deletes sessions in a replicated map, within a byte limit. Both repositories delegate to it. */
 final class SessionStore implements HealthDetails {
@@ -56,7 +60,8 @@ final class SessionStore implements HealthDetails {
 
     private final ReplicatedMap<String, SessionFamily> local;
     private final ReplicatedMap<String, SessionFamily> visible;
-    private final ReadLease lease;
+    private final Grapevine node;
+    private final int minMembers;
     private final SessionIndex index = new SessionIndex();
     private final KeyWatchers watchers = new KeyWatchers();
     private final SessionEvents events;
@@ -83,7 +88,8 @@ final class SessionStore implements HealthDetails {
                 .withTimeToLive(Duration.ofMinutes(30)); // every write brings its own
         this.local = node.map(MAP, Codecs.utf8(), new SessionFormat(), options).withStrictReads();
         this.visible = local.withReadYourWrites();
-        this.lease = new ReadLease(node, local, minMembers, clock);
+        this.node = node;
+        this.minMembers = minMembers;
         this.events = new SessionEvents(clock);
         this.context = new ClusterSession.Context(
                 attributes, indexes, Collections.synchronizedMap(new WeakHashMap<>()), events, clock);
@@ -110,7 +116,7 @@ final class SessionStore implements HealthDetails {
     /** Catches up first, because another member may have served a request of a session that looks idle here. */
     private Mono<Void> expire(SessionTracker tracker) {
         long now = clock.getAsLong();
-        return lease.renew()
+        return catchUp()
                 .doOnSuccess(current -> tracker.advanceTo(now).forEach(this::refresh))
                 .onErrorComplete();
     }
@@ -169,13 +175,36 @@ final class SessionStore implements HealthDetails {
                 return Mono.empty();
             }
             // A miss makes Spring discard the cookie, so catch up with the other members before reporting one.
-            Session session = lease.isValid() ? read(id) : null;
-            return session != null ? Mono.just(session) : lease.renew().then(Mono.fromSupplier(() -> read(id)));
+            return latest(SessionIds.key(id), true)
+                    .mapNotNull(family -> read(family, id))
+                    .switchIfEmpty(catchUp().then(Mono.fromSupplier(() -> read(id))));
         }));
     }
 
+    private Mono<SessionFamily> latest(String key, boolean usesLease) {
+        if (!node.initialSync().isReady()) {
+            return Mono.error(new IllegalStateException("This instance has not completed its initial sync"));
+        }
+        return local.getLatest(key)
+                .contextWrite(Context.of(LeasedReader.Options.class, new LeasedReader.Options(minMembers, usesLease)))
+                // A cluster that is too large for links between all members has no leases.
+                .onErrorResume(
+                        error -> error instanceof NotConfirmedException
+                                && node.members().size() - 1 > node.maxLinks(),
+                        error -> local.caughtUp(Replicas.to(Math.max(2, minMembers)), Duration.ofSeconds(2))
+                                .then(Mono.fromSupplier(() -> local.get(key))));
+    }
+
+    /** Also fetches the access times, whose writes do not wait for other members. */
+    private Mono<Void> catchUp() {
+        return Mono.defer(() -> latest("", false)).then();
+    }
+
     private @Nullable Session read(String id) {
-        SessionFamily family = local.get(SessionIds.key(id));
+        return read(local.get(SessionIds.key(id)), id);
+    }
+
+    private @Nullable Session read(@Nullable SessionFamily family, String id) {
         StoredSession stored = family == null ? null : family.find(id);
         return family == null || stored == null || stored.expiry() <= clock.getAsLong()
                 ? null
@@ -190,7 +219,7 @@ final class SessionStore implements HealthDetails {
         if (indexName == null || principal == null || !ClusterSession.PRINCIPAL_INDEXES.contains(indexName)) {
             return Mono.just(Map.of());
         }
-        return orUnavailable(lease.renew()
+        return orUnavailable(catchUp()
                 .then(Mono.defer(() -> indexed.asMono()))
                 .thenMany(Flux.defer(() -> Flux.fromIterable(index.keysOf(principal))))
                 .mapNotNull(local::get)
@@ -218,8 +247,7 @@ final class SessionStore implements HealthDetails {
         if (change.changesOnlyAccessTime()) {
             return saveAccessTime(session, change, write(local, key, apply));
         }
-        return orUnavailable(
-                        write(change.isLogout() ? local : visible, key, family -> admit(family, apply.apply(family))))
+        return orUnavailable(write(visible, key, family -> admit(family, apply.apply(family))))
                 .onErrorMap(IllegalArgumentException.class, failure -> oversized(change, failure))
                 .switchIfEmpty(Mono.fromRunnable(session::discardChanges))
                 .doOnNext(family -> session.saved(change))
@@ -287,16 +315,17 @@ final class SessionStore implements HealthDetails {
         }
         String storedId = context.storedIds().getOrDefault(id, id); // the caller may not have saved its id change
         Mono<SessionFamily> write = write(
-                local,
+                visible,
                 SessionIds.key(id),
                 family -> family == null || (family.find(id) == null && family.find(storedId) == null)
                         ? null
                         : family.delete(clock.getAsLong()));
         // A stale replica could still hold an id that was replaced. If catching up fails, the logout comes first.
-        Mono<Void> current =
-                Mono.defer(() -> lease.isValid() ? Mono.empty() : lease.renew().onErrorComplete());
+        Mono<Void> current = Mono.defer(() -> latest(SessionIds.key(id), true))
+                .onErrorComplete()
+                .then();
         return orUnavailable(
-                current.then(write).switchIfEmpty(lease.renew().then(write)).then(awaitAllMembers()));
+                current.then(write).switchIfEmpty(catchUp().then(write)).then(awaitAllMembers()));
     }
 
     /** Returns a {@code Mono} that completes at a session's next logout, deletion or expiry, on whichever member. */
@@ -309,7 +338,7 @@ final class SessionStore implements HealthDetails {
         });
     }
 
-    /** Unlike other writes, a logout also waits for members known to be slow, until their {@link ReadLease} expires. */
+    /** A member of 0.7.0 takes its lease without a grant, so a logout waits for it even if it is known to be slow. */
     private Mono<Void> awaitAllMembers() {
         return local.awaitConverged(ReadLease.LENGTH).onErrorComplete(NotConfirmedException.class);
     }
@@ -344,7 +373,7 @@ final class SessionStore implements HealthDetails {
     /** Names the cause without the error's message, which may quote a key. */
     @Override
     public Map<String, Object> healthDetails() {
-        if (lease.lacksMajority()) {
+        if (minMembers > 1 && node.members().size() < minMembers) {
             return Map.of("sessions", "no-majority");
         } else if (events.isRecent(Event.FULL)) {
             return Map.of("sessions", "full");

@@ -65,13 +65,13 @@ public final class StoreStack implements AntiEntropyCore.Listener, QuorumCore.No
 
     public void receive(Origin from, AntiEntropyFrame frame, Time now, Effects out) {
         if (frame instanceof AntiEntropyFrame.AppliedQuery query) {
-            quorum.confirmations().answer(from, query, out);
+            quorum.confirmations().answer(from, query, now, out);
         }
         stores.receive(from, frame, now, out);
     }
 
     public void linkUp(Origin peer, Time now, Effects out) {
-        quorum.linkUp(peer);
+        quorum.linkUp(peer, now);
         stores.linkUp(peer, now, out);
     }
 

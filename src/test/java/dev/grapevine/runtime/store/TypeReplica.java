@@ -62,6 +62,7 @@ final class TypeReplica implements WriteIngress {
                 this,
                 StateBudget.unlimited(),
                 new ConfirmationTracker(new CommandQueue(), List::of, new QuorumView(0, () -> 0)),
+                new LeasedReader(() -> 0, () -> false),
                 new QuorumView(0, () -> 0),
                 () -> true,
                 Mono.just(true),

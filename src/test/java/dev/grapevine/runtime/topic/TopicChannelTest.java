@@ -18,6 +18,7 @@ import dev.grapevine.runtime.ingress.PublishIngress;
 import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.ingress.WriteIngress;
 import dev.grapevine.runtime.store.ConfirmationTracker;
+import dev.grapevine.runtime.store.LeasedReader;
 import dev.grapevine.runtime.store.MapView;
 import dev.grapevine.runtime.store.StoreContext;
 import dev.grapevine.runtime.store.StoreType;
@@ -308,6 +309,7 @@ class TopicChannelTest {
                 unasked(),
                 StateBudget.unlimited(),
                 new ConfirmationTracker(new CommandQueue(), List::of, new QuorumView(0, () -> 0)),
+                new LeasedReader(() -> 0, () -> false),
                 new QuorumView(0, () -> 0),
                 () -> true,
                 Mono.just(true),

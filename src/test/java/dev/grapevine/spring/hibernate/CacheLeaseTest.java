@@ -17,6 +17,7 @@ import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Flux;
 
 /** When a member may use its cache, in virtual time. */
 @NullMarked
@@ -40,15 +41,9 @@ class CacheLeaseTest {
 
     private void open(int member, String... roles) {
         SharedCaches caches = new SharedCaches(cluster.node(member), cluster.scheduler(member));
-        ChangeTracker tracker = new ChangeTracker(cluster.node(member), caches, Duration.ZERO);
-        CacheLease lease = new CacheLease(
-                new ManagedNode(cluster.node(member)),
-                caches,
-                tracker,
-                LENGTH,
-                checksMembers,
-                false,
-                () -> cluster.time().toNanos());
+        ChangeTracker tracker =
+                new ChangeTracker(cluster.node(member), caches, LENGTH, Duration.ZERO, cluster.scheduler(member));
+        CacheLease lease = new CacheLease(new ManagedNode(cluster.node(member)), caches, tracker, checksMembers, false);
         List.of(roles).forEach(lease::add);
         trackers.put(member, tracker);
         cluster.await(lease.serve(), ofSeconds(1));
@@ -63,29 +58,38 @@ class CacheLeaseTest {
         assertThat(coversAfter(0, PRODUCTS, ofSeconds(1))).isTrue();
     }
 
+    private boolean covers(int member, int role) {
+        return leases.get(member).coversAt(role, trackers.get(member).nanos());
+    }
+
+    private long cutoff(int member, int slot) {
+        return trackers.get(member)
+                .slots
+                .cutoff(slot, true, trackers.get(member).nanos());
+    }
+
     /** Reads steadily, and returns whether the last read could use the cache. */
     private boolean coversAfter(int member, int role, Duration duration) {
         for (long step = 0; step < duration.toMillis() / 50; step++) {
-            leases.get(member).covers(role);
+            covers(member, role);
             cluster.advance(ofMillis(50));
         }
-        return leases.get(member).covers(role);
+        return covers(member, role);
     }
 
     @Test
     void aMemberThatWakesFromAPauseAppliesTheEvictionsBeforeItUsesTheCache() {
         startThree(SimulatedCluster.builder());
-        int slot = ChangeTracker.slot(PRODUCTS, 1L);
+        int slot = SlotTable.slot(PRODUCTS, 1L);
         long loaded = trackers.get(0).now();
         cluster.stall(0, ofSeconds(1));
         trackers.get(1).publish(List.of(slot), List.of());
         cluster.advance(LENGTH);
 
-        assertThat(trackers.get(0).lastChange(slot)).isLessThan(loaded);
-        assertThat(leases.get(0).covers(PRODUCTS)).isFalse();
-        assertThat(cluster.runUntil(() -> leases.get(0).covers(PRODUCTS), ofSeconds(2)))
-                .isTrue();
-        assertThat(trackers.get(0).lastChange(slot)).isGreaterThan(loaded);
+        assertThat(cutoff(0, slot)).isLessThan(loaded);
+        assertThat(covers(0, PRODUCTS)).isFalse();
+        assertThat(cluster.runUntil(() -> covers(0, PRODUCTS), ofSeconds(2))).isTrue();
+        assertThat(cutoff(0, slot)).isGreaterThan(loaded);
     }
 
     @Test
@@ -127,7 +131,7 @@ class CacheLeaseTest {
         startThree(SimulatedCluster.builder());
         cluster.stop(1);
         coversAfter(0, PRODUCTS, ofSeconds(5));
-        int slot = ChangeTracker.slot(PRODUCTS, 1L);
+        int slot = SlotTable.slot(PRODUCTS, 1L);
         long loaded = trackers.get(0).now();
 
         List<String> warnings =
@@ -135,7 +139,7 @@ class CacheLeaseTest {
 
         assertThat(warnings).singleElement().asString().contains("@PreDestroy");
         assertThat(coversAfter(0, PRODUCTS, ofSeconds(26))).isTrue();
-        assertThat(trackers.get(0).lastChange(slot)).isGreaterThan(loaded);
+        assertThat(cutoff(0, slot)).isGreaterThan(loaded);
     }
 
     @Test
@@ -144,7 +148,7 @@ class CacheLeaseTest {
 
         cluster.await(cluster.node(0).leave(), ofMillis(100));
 
-        assertThat(leases.get(0).covers(PRODUCTS)).isFalse();
+        assertThat(covers(0, PRODUCTS)).isFalse();
     }
 
     @Test
@@ -187,5 +191,57 @@ class CacheLeaseTest {
         open(0, "products");
 
         assertThat(coversAfter(0, PRODUCTS, ofSeconds(1))).isTrue();
+    }
+
+    @Test
+    void anIdleInstanceRemembersThatAMemberWithoutTheCacheHasLeft() {
+        start(SimulatedCluster.builder().members(2));
+        open(0, "products");
+        cluster.await(cluster.node(1).leave(), ofSeconds(1));
+
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(29))).isFalse();
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(2))).isTrue();
+    }
+
+    @Test
+    void aRenewalBringsTheLocksOfAMemberThatHasLeft() {
+        startThree(SimulatedCluster.builder());
+        cluster.await(cluster.node(1).drain(), ofSeconds(5));
+        int slot = SlotTable.slot(PRODUCTS, 1L);
+
+        trackers.get(1).slots.lock(List.of(slot), trackers.get(1).nanos());
+
+        assertThat(coversAfter(0, PRODUCTS, LENGTH)).isTrue();
+        assertThat(cutoff(0, slot)).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
+    void theLocksOfACrashedWriterEndAfter30Seconds() {
+        startThree(SimulatedCluster.builder());
+        int slot = SlotTable.slot(PRODUCTS, 1L);
+        trackers.get(1).slots.lock(List.of(slot), trackers.get(1).nanos());
+        cluster.await(trackers.get(1).sendLocks(), LENGTH);
+
+        cluster.crash(1);
+
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(29))).isTrue();
+        assertThat(cutoff(0, slot)).isEqualTo(Long.MAX_VALUE);
+        coversAfter(0, PRODUCTS, ofSeconds(3));
+        assertThat(cutoff(0, slot)).isLessThan(trackers.get(0).now());
+    }
+
+    @Test
+    void theRenewalsOfOtherMembersDoNotDelayAStop() {
+        startThree(SimulatedCluster.builder());
+        cluster.await(cluster.node(2).leave(), ofSeconds(1));
+        for (int reader : List.of(0, 1)) {
+            Flux.interval(ofMillis(7 + reader), cluster.scheduler(reader)).subscribe(tick -> covers(reader, PRODUCTS));
+        }
+        cluster.advance(ofSeconds(1));
+        Duration start = cluster.time();
+
+        cluster.await(cluster.node(2).stop(), ofSeconds(30));
+
+        assertThat(cluster.time().minus(start)).isLessThan(ofMillis(50));
     }
 }

@@ -8,6 +8,7 @@ import jakarta.persistence.GeneratedValue;
 import jakarta.persistence.GenerationType;
 import jakarta.persistence.Id;
 import jakarta.persistence.Table;
+import jakarta.persistence.Version;
 import java.util.HashSet;
 import java.util.Set;
 import org.hibernate.annotations.Cache;
@@ -75,5 +76,18 @@ final class Catalog {
         @Id
         @GeneratedValue(strategy = GenerationType.IDENTITY)
         long id;
+    }
+
+    @Entity(name = "Account")
+    @Table(name = "account")
+    @Cache(usage = CacheConcurrencyStrategy.READ_WRITE)
+    static class Account {
+        @Id
+        long id;
+
+        @Version
+        long version;
+
+        int balance;
     }
 }

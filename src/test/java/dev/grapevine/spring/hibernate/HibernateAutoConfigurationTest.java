@@ -2,6 +2,7 @@ package dev.grapevine.spring.hibernate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
@@ -14,6 +15,7 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.hibernate.SessionFactory;
 import org.hibernate.cfg.Configuration;
@@ -22,6 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.ApplicationRunner;
+import org.springframework.boot.DefaultApplicationArguments;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.hibernate.autoconfigure.HibernatePropertiesCustomizer;
 import org.springframework.boot.test.context.FilteredClassLoader;
@@ -59,6 +63,10 @@ class HibernateAutoConfigurationTest {
             configuration.getProperties().putAll(settings);
 
             try (SessionFactory factory = configuration.buildSessionFactory()) {
+                assertThat(LogLines.of(
+                                HibernateCache.class.getName(),
+                                () -> HibernateCache.warnIfUnconfigured("own", factory.getProperties())))
+                        .isEmpty();
                 factory.inTransaction(session -> session.persist(new Rate()));
                 factory.inTransaction(session -> session.find(Rate.class, Rate.ID).price = 7);
                 assertThat(factory.<Integer>fromTransaction(session -> session.find(Rate.class, Rate.ID).price))
@@ -136,5 +144,22 @@ class HibernateAutoConfigurationTest {
         assertThatIllegalStateException()
                 .isThrownBy(() -> GrapevineHibernateAutoConfiguration.checkVersion("8.0.0.Final"))
                 .withMessageContaining("needs Hibernate 7, but found 8.0.0.Final");
+    }
+
+    @Test
+    void aFactoryWithoutSpringBootsSettingsIsReported() {
+        Configuration own = new Configuration().setProperty("hibernate.connection.url", "jdbc:h2:mem:own");
+        enabled.withBean("orders", SessionFactory.class, own::buildSessionFactory)
+                .run(context -> {
+                    ApplicationRunner check = context.getBean("grapevineHibernateRegionCheck", ApplicationRunner.class);
+
+                    List<String> warnings = LogLines.of(HibernateCache.class.getName(), () -> assertThatNoException()
+                            .isThrownBy(() -> check.run(new DefaultApplicationArguments())));
+
+                    assertThat(warnings)
+                            .singleElement()
+                            .asString()
+                            .contains("'orders'", "HibernatePropertiesCustomizer");
+                });
     }
 }

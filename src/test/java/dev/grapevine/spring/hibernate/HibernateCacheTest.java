@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
 import dev.grapevine.cache.SharedCaches;
+import dev.grapevine.spring.hibernate.Catalog.Account;
 import dev.grapevine.spring.hibernate.Catalog.Product;
 import dev.grapevine.spring.hibernate.Catalog.Rate;
 import dev.grapevine.spring.hibernate.Catalog.Review;
@@ -34,6 +35,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
@@ -48,6 +51,7 @@ class HibernateCacheTest {
 
     private static final String URL = "jdbc:h2:mem:HibernateCacheTest";
     private static final Duration WAIT = Duration.ofMillis(250);
+    private static final Duration LAG = Duration.ofSeconds(1);
     private static final Function<Session, Object> PRICE = session -> session.find(Product.class, 1L).price;
     private static final Function<Session, Object> TAGS = session -> Set.copyOf(session.find(Product.class, 1L).tags);
     private static final Function<Session, Object> RATE = session -> session.find(Rate.class, Rate.ID).price;
@@ -57,6 +61,7 @@ class HibernateCacheTest {
                     .toList();
 
     private static final List<SessionFactory> FACTORIES = new ArrayList<>();
+    private static final List<ChangeTracker> TRACKERS = new ArrayList<>();
     private static LoopbackCluster cluster;
     private static SessionFactory writer;
     private static SessionFactory reader;
@@ -73,17 +78,18 @@ class HibernateCacheTest {
 
     private static SessionFactory open(Grapevine node, String schema) {
         SharedCaches caches = new SharedCaches(node, Schedulers.boundedElastic());
-        ChangeTracker tracker = new ChangeTracker(node, caches, WAIT);
-        CacheLease lease = new CacheLease(new ManagedNode(node), caches, tracker, WAIT, true, false, System::nanoTime);
+        ChangeTracker tracker = new ChangeTracker(node, caches, WAIT, LAG, Schedulers.parallel());
+        TRACKERS.add(tracker);
+        CacheLease lease = new CacheLease(new ManagedNode(node), caches, tracker, true, false);
         var properties = new GrapevineHibernateProperties(
-                true, 10_000, Duration.ofHours(1), true, Map.of("products", 100L), Map.of());
+                true, 10_000, Duration.ofHours(1), LAG, true, Map.of("products", 100L), Map.of());
         Configuration configuration = new Configuration()
-                .addAnnotatedClasses(Product.class, Rate.class, Review.class)
+                .addAnnotatedClasses(Product.class, Rate.class, Review.class, Account.class)
                 .setProperty("hibernate.connection.url", URL)
                 .setProperty("hibernate.hbm2ddl.auto", schema)
                 .setProperty("hibernate.generate_statistics", true)
                 .setProperty("hibernate.cache.use_query_cache", true);
-        HibernateCache cache = new HibernateCache(tracker, lease, properties, System::nanoTime);
+        HibernateCache cache = new HibernateCache(tracker, lease, properties);
         configuration.getProperties().put("hibernate.cache.region.factory_class", new GrapevineRegionFactory(cache));
         SessionFactory factory = configuration.buildSessionFactory();
         lease.serve().block();
@@ -255,7 +261,9 @@ class HibernateCacheTest {
             connection.setAutoCommit(false);
             change.accept(connection);
             cacheEverywhere(PRICE);
+            TransactionSynchronizationUtils.triggerBeforeCommit(false);
             connection.commit();
+            assertEverywhere(PRICE, 11);
             TransactionSynchronizationUtils.triggerAfterCompletion(TransactionSynchronization.STATUS_COMMITTED);
         } finally {
             TransactionSynchronizationManager.clearSynchronization();
@@ -411,5 +419,122 @@ class HibernateCacheTest {
                         .list()
                         .forEach(product -> product.price = 11),
                 11);
+    }
+
+    /** Reads on all members after the database has committed, and before the cache learns of it. */
+    private static void readAtCommit(Object session, Function<Session, Object> read, List<Object> results) {
+        ((SharedSessionContractImplementor) session)
+                .getTransactionCompletionCallbacks()
+                .registerCallback(
+                        (success, any) -> FACTORIES.forEach(factory -> results.add(factory.fromTransaction(read))));
+    }
+
+    @Test
+    void noMemberServesTheOldStateOnceTheDatabaseHasCommitted() {
+        Function<Session, Object> state = session -> List.of(PRICES.apply(session), TAGS.apply(session));
+        cacheEverywhere(state);
+        List<Object> results = new ArrayList<>();
+
+        writer.inTransaction(session -> {
+            readAtCommit(session, state, results);
+            session.find(Product.class, 1L).price = 11;
+            session.find(Product.class, 1L).tags.add("new");
+        });
+
+        assertThat(results).hasSize(3).containsOnly(List.of(List.of(11), Set.of("new")));
+    }
+
+    @Test
+    void aStatelessSessionLocksBeforeItsCommit() {
+        cacheEverywhere(PRICE);
+        List<Object> results = new ArrayList<>();
+
+        writer.inStatelessTransaction(session -> {
+            readAtCommit(session, PRICE, results);
+            session.update(new Product(1, 11));
+        });
+
+        assertThat(results).containsExactly(11, 11, 11);
+    }
+
+    /** Each wait for the other members takes a lock and releases it. */
+    private static long roundTrips(Consumer<Session> work) {
+        long before = TRACKERS.get(0).request(0).locks().number();
+        writer.inSession(session -> {
+            session.beginTransaction();
+            work.accept(session);
+        });
+        return (TRACKERS.get(0).request(0).locks().number() - before) / 2;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aTransactionWithManyNaturalIdsWaitsOnce(boolean commits) {
+        long roundTrips = roundTrips(session -> {
+            session.find(Product.class, 1L).price = 11;
+            LongStream.range(2, 502).forEach(id -> session.persist(new Product(id, 10)));
+            session.flush();
+            if (commits) {
+                session.getTransaction().commit();
+            } else {
+                session.getTransaction().rollback();
+            }
+        });
+
+        assertThat(roundTrips).isOne();
+    }
+
+    @Test
+    void aNonstrictInsertIsNotCached() {
+        writer.inTransaction(session -> session.remove(session.find(Rate.class, Rate.ID)));
+        cacheEverywhere(PRICE);
+
+        writer.inTransaction(session -> session.persist(new Rate()));
+
+        assertThat(writer.getCache().contains(Rate.class, Rate.ID)).isFalse();
+    }
+
+    /** Reads as on a replica that lacks the last commit, which an uncommitted statement undoes. */
+    private static Object readOnReplica(SessionFactory factory, String undo, Function<Session, Object> read) {
+        return factory.fromTransaction(session -> {
+            session.setDefaultReadOnly(true);
+            session.doWork(connection -> connection.createStatement().execute(undo));
+            Object result = read.apply(session);
+            session.doWork(Connection::rollback);
+            return result;
+        });
+    }
+
+    @Test
+    void aLoadFromALaggingReplicaIsHiddenFromWritersAndExpires() {
+        for (Function<Session, Object> read : List.of(PRICE, PRICES)) {
+            cacheEverywhere(read);
+            writer.inTransaction(session -> session.find(Product.class, 1L).price++);
+            Object committed = writer.fromTransaction(read);
+            for (int repeat = 0; repeat < 10; repeat++) { // outlasts the commit's lock
+                FACTORIES.forEach(factory -> readOnReplica(factory, "update product set price = 0", read));
+            }
+
+            assertThat(reader.fromTransaction(read)).isEqualTo(committed);
+            Await.until("the committed state", () -> readOnReplica(FACTORIES.get(2), "select 1", read)
+                    .equals(committed));
+        }
+    }
+
+    @Test
+    void aLoadNeverReplacesANewerVersionEvenAfterTheLag() {
+        Function<Session, Object> balance = session -> session.find(Account.class, 0L).balance;
+        writer.inTransaction(session -> session.persist(new Account()));
+        writer.inTransaction(session -> session.find(Account.class, 0L).balance = 5);
+        long committed = System.nanoTime();
+        Await.until(
+                "a hit after the lag",
+                () -> System.nanoTime() - committed > LAG.toNanos() * 3 / 2 && isCached(writer, balance));
+
+        readOnReplica(writer, "update account set balance = 0, version = 0", session -> session.createSelectionQuery(
+                        "from Account", Account.class)
+                .list());
+
+        assertEverywhere(balance, 5);
     }
 }

@@ -10,6 +10,7 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.AppliedQuery;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.peer.PeerView;
+import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effect.Confirmed.Verdict;
 import dev.grapevine.protocol.step.Effects;
@@ -21,7 +22,6 @@ import dev.grapevine.protocol.stores.FrameValidator;
 import dev.grapevine.protocol.stores.LinkDemand;
 import dev.grapevine.protocol.stores.StoreReader;
 import dev.grapevine.protocol.stores.StoreRegistry;
-import dev.grapevine.protocol.stores.quorum.PendingCall.Part;
 import dev.grapevine.protocol.stores.quorum.PendingCall.Progress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -76,6 +76,9 @@ public final class ConfirmationCoordinator {
     private static final class Group {
         final List<PendingCall> calls = new ArrayList<>();
         long checkedAt;
+
+        /** The view of a pending renewal of the read lease, or 0. Calls share their queries, so each query carries it. */
+        long view;
     }
 
     private record Place(Origin peer, String store) {}
@@ -84,7 +87,7 @@ public final class ConfirmationCoordinator {
 
     private record Slot(String store, Bytes key) {}
 
-    private final ResponsivePeers responsive;
+    private final MapLeases leases;
     private final LinkDemand demand;
     private final PeerView peers;
     private final StoreRegistry stores;
@@ -104,10 +107,11 @@ public final class ConfirmationCoordinator {
     /** When a tick is needed, if at all. It outlasts its call, so that a series of calls sets the timer only once. */
     private @Nullable Long dueAt;
 
-    ConfirmationCoordinator(StoreRegistry stores, LinkDemand demand, ClusterView cluster, VoterTracker tracker) {
+    ConfirmationCoordinator(
+            Origin self, StoreRegistry stores, LinkDemand demand, ClusterView cluster, VoterTracker tracker) {
         this.stores = stores;
         this.links = cluster.peers().reachable();
-        this.responsive = new ResponsivePeers(cluster);
+        this.leases = new MapLeases(self, cluster, demand);
         this.demand = demand;
         this.peers = cluster.peers();
         this.tracker = tracker;
@@ -160,17 +164,23 @@ public final class ConfirmationCoordinator {
             unwritten
                     .computeIfAbsent(new Slot(wanted.store(), key), slot -> new ArrayDeque<>(1))
                     .add(call);
+        } else if (wanted.what() == Confirm.What.LATEST) {
+            call.renewal = leases.lease.renew(leases.peers(), wanted.members().applyAsInt(0), now.nanos());
         } else if (wanted.what() != Confirm.What.CAUGHT_UP) {
             call.requireState(stores);
         }
         if (wanted.what() == Confirm.What.VISIBLE) {
             call.ordered = true; // it has no read phase
+            call.visibility = leases.lease.write(TypedValue.name(wanted.store()), peers::hasLeft, now.nanos());
             ask(call, now, out); // even if no peer is awaited, since a prompt answer makes one responsive again
         }
         if (!advance(call, now, out)) {
             Group group = groups.computeIfAbsent(TypedValue.name(wanted.store()), map -> new Group());
             group.checkedAt = group.calls.isEmpty() ? now.nanos() : group.checkedAt;
             group.calls.add(call);
+            if (call.renewal != null) {
+                group.view = leases.view();
+            }
             ask(call, now, out);
         }
     }
@@ -208,14 +218,15 @@ public final class ConfirmationCoordinator {
     }
 
     /** Answers a peer's query with the store's context. */
-    public void answer(Origin from, AppliedQuery query, Effects out) {
+    public void answer(Origin from, AppliedQuery query, Time now, Effects out) {
         Applied answer = new Applied(
                 query.store(),
                 query.number(),
                 stores.context(query.store()),
                 !tracker.votesFor(query.census()),
                 tracker.isSlotVacant(from),
-                !stores.isWritten(TypedValue.twin(query.store())));
+                !stores.isWritten(TypedValue.twin(query.store())),
+                leases.grant(from, query, now));
         Effect.Send send = new Effect.Send(from, Lane.DATA, answer);
         long position = stores.confirmablePosition(query.store());
         if (stores.journal().isConfirmable(position)) {
@@ -247,7 +258,7 @@ public final class ConfirmationCoordinator {
         if (query != null && query.number <= answer.number()) {
             inFlight.remove(place);
             if (now.nanos() - query.sentAt < RETRY_NANOS) {
-                responsive.answeredPromptly(from, answer);
+                leases.answeredPromptly(from, answer, now.nanos() - query.sentAt);
             }
         }
         groups.computeIfPresent(TypedValue.name(answer.store()), (map, group) -> {
@@ -288,6 +299,7 @@ public final class ConfirmationCoordinator {
     private boolean advance(Group group, Time now, Effects out) {
         group.checkedAt = now.nanos();
         group.calls.removeIf(call -> advance(call, now, out));
+        group.view = group.calls.stream().anyMatch(call -> call.renewal != null) ? group.view : 0;
         group.calls.forEach(call -> ask(call, now, out)); // after all writes of this step
         return group.calls.isEmpty();
     }
@@ -295,8 +307,12 @@ public final class ConfirmationCoordinator {
     /** Returns whether the call has ended. */
     private boolean advance(PendingCall call, Time now, Effects out) {
         Set<Origin> present = peers.present().keySet();
-        if (call.wanted.what() == Confirm.What.VISIBLE) {
-            return advanceVisible(call, present, now, out);
+        ReadLease.Renewal renewal = call.renewal;
+        if (call.visibility != null) {
+            return report(leases.advance(call, call.visibility, now), out);
+        } else if (renewal != null) {
+            call.checkApplied(stores);
+            return report(leases.advance(call, renewal, tracker.isReady(), now), out);
         }
         call.useCensus(tracker.censusHash(), lastQuery);
         long elapsed = now.nanos() - call.startedAt;
@@ -364,21 +380,11 @@ public final class ConfirmationCoordinator {
         return lacksVotes ? Verdict.RECOVERING : Verdict.LATE;
     }
 
-    private boolean advanceVisible(PendingCall call, Set<Origin> present, Time now, Effects out) {
-        boolean isLate = now.nanos() - call.startedAt >= call.wanted.limit();
-        demand.add(present.size() - 1, 0);
-        for (Origin peer : demand.isPossible(present.size() - 1) ? present : links) {
-            for (Part part : call.parts) {
-                if (!part.at(peer).stored && present.contains(peer) && responsive.contains(peer, now)) {
-                    if (!isLate) {
-                        return false;
-                    }
-                    responsive.missed(peer, part.store, part.required, now);
-                }
-            }
+    private static boolean report(Effect.@Nullable Confirmed result, Effects out) {
+        if (result != null) {
+            out.add(result);
         }
-        out.add(new Effect.Confirmed(call.wanted.id(), Verdict.DONE, Set.of(), 0));
-        return true;
+        return result != null;
     }
 
     /**
@@ -409,7 +415,8 @@ public final class ConfirmationCoordinator {
 
     private void ask(PendingCall call, Time now, Effects out) {
         // An overdue call gets every tick: it may wait for dials, and for peers to count as slow.
-        tickBy(call.startedAt + Math.min(RETRY_NANOS, call.wanted.limit() / 2));
+        long patience = call.renewal == null ? RETRY_NANOS : ReadLease.PATIENCE_NANOS;
+        tickBy(call.startedAt + Math.min(patience, call.wanted.limit() / 2));
         call.parts.forEach(part -> links.forEach(peer -> {
             Progress progress = part.at(peer);
             if (!call.isSatisfied(progress)) {
@@ -438,13 +445,22 @@ public final class ConfirmationCoordinator {
             }
         }
         inFlight.put(place, new Query(++lastQuery, now.nanos()));
-        AppliedQuery query = new AppliedQuery(place.store(), lastQuery, null, tracker.censusHash());
+        Group group = groups.get(TypedValue.name(place.store()));
+        AppliedQuery query =
+                new AppliedQuery(place.store(), lastQuery, null, tracker.censusHash(), group == null ? 0 : group.view);
         out.add(new Effect.Send(place.peer(), Lane.DATA, query));
+    }
+
+    void linkUp(Time now) {
+        checkSoon();
+        if (links.size() == 1) {
+            leases.lease.joined(now.nanos());
+        }
     }
 
     void linkDown(Origin peer) {
         checkSoon();
-        responsive.linkDown(peer);
+        leases.clearMiss(peer);
         inFlight.keySet().removeIf(place -> place.peer().equals(peer));
         held.removeIf(answer -> answer.send.to().equals(peer));
     }

@@ -4,6 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
+import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.protocol.step.Input.Confirm;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.StoreRegistry;
@@ -42,6 +43,9 @@ final class PendingCall {
 
         boolean recovered;
 
+        /** Whether the peer granted a read lease with {@link #reported}. */
+        boolean isLeased;
+
         /** Whether this member has applied {@link #reported}. */
         boolean caughtUp;
 
@@ -78,6 +82,9 @@ final class PendingCall {
 
     /** Whether every vote so far has reported that no member can have taken this one's slot since its leave. */
     boolean isSlotVacant = true;
+
+    ReadLease.@Nullable Write visibility;
+    ReadLease.@Nullable Renewal renewal;
 
     private long censusHash;
 
@@ -145,6 +152,7 @@ final class PendingCall {
                 || (isNewlyStored && wanted.what() == Confirm.What.WRITTEN_THEN_READ);
         if (isFirstToQualify) {
             progress.reported = there;
+            progress.isLeased = answer.isLeased();
             progress.recovered = recovered;
             progress.caughtUp = !ordered && local.hasApplied(part.store, there);
         }
@@ -162,6 +170,11 @@ final class PendingCall {
                 progress.caughtUp = local.hasApplied(part.store, progress.reported);
             }
         }));
+    }
+
+    /** Returns a part whose required operations a peer has yet to confirm, if any. */
+    @Nullable Part lackedBy(Origin peer) {
+        return parts.stream().filter(part -> !part.at(peer).stored).findFirst().orElse(null);
     }
 
     /** Returns whether a peer has done all that the call needs of it so far. */

@@ -71,7 +71,7 @@ public final class QuorumCore {
                 self, writers, stores.absentees(), () -> registry.entries(StoreReader.CENSUS), this::isSyncing, now);
         this.voters = new VoterTracker(self, cluster, writers, census);
         this.censusWriter = new CensusWriter(self, census, voters, writers, links, now);
-        this.confirmations = new ConfirmationCoordinator(registry, stores.linkDemand(), cluster, voters);
+        this.confirmations = new ConfirmationCoordinator(self, registry, stores.linkDemand(), cluster, voters);
         this.voteWaitFrom = now.nanos();
     }
 
@@ -96,9 +96,9 @@ public final class QuorumCore {
         }
     }
 
-    public void linkUp(Origin peer) {
+    public void linkUp(Origin peer, Time now) {
         voters.linked(peer);
-        confirmations.checkSoon();
+        confirmations.linkUp(now);
     }
 
     public void linkDown(Origin peer) {

@@ -125,7 +125,7 @@ class ConfirmationCoordinatorTest {
 
     private List<Effect> answerWithEmptyTwin(List<Effect.Send> questions, Origin from) {
         List<Effect> effects = new ArrayList<>();
-        Applied answer = new Applied(STORE, number(questions, from), CausalContext.EMPTY, false, false, true);
+        Applied answer = new Applied(STORE, number(questions, from), CausalContext.EMPTY, false, false, true, false);
         at.core.quorum.confirmations().answered(from, answer, at.now, effects::add);
         return effects;
     }

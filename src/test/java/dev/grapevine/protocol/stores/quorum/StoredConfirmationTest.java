@@ -97,17 +97,19 @@ class StoredConfirmationTest {
         assertThat(query(PEER, STORE, 2)).isEmpty();
 
         assertThat(sent(synced(1), Applied.class))
-                .containsExactly(new Applied(STORE, 1, upTo(PEER, 1), true, false, true));
+                .containsExactly(new Applied(STORE, 1, upTo(PEER, 1), true, false, true, false));
         assertThat(sent(synced(2), Applied.class))
-                .containsExactly(new Applied(STORE, 2, upTo(PEER, 2), true, false, true));
-        assertThat(query(PEER, STORE, 3)).containsExactly(new Applied(STORE, 3, upTo(PEER, 2), true, false, true));
+                .containsExactly(new Applied(STORE, 2, upTo(PEER, 2), true, false, true, false));
+        assertThat(query(PEER, STORE, 3))
+                .containsExactly(new Applied(STORE, 3, upTo(PEER, 2), true, false, true, false));
     }
 
     @Test
     void theOtherPoliciesConfirmFromMemory() {
         at = start(false);
         at.write("k", "v");
-        assertThat(query(PEER, STORE, 1)).containsExactly(new Applied(STORE, 1, upTo(SELF, 1), true, false, true));
+        assertThat(query(PEER, STORE, 1))
+                .containsExactly(new Applied(STORE, 1, upTo(SELF, 1), true, false, true, false));
         assertThat(verdicts(confirm(1, 1, What.WRITTEN))).containsExactly(new Confirmed(1, Verdict.DONE, Set.of(), 1));
     }
 
@@ -117,7 +119,8 @@ class StoredConfirmationTest {
         at.write("k", "v");
         TypedValue present = new TypedValue(6, true, TypedValue.FOR_EVER, bytes("v"));
         at.core.write(online, bytes("ann"), present.toBytes(), at.now, effect -> {});
-        assertThat(query(PEER, online, 1)).containsExactly(new Applied(online, 1, upTo(SELF, 1), true, false, true));
+        assertThat(query(PEER, online, 1))
+                .containsExactly(new Applied(online, 1, upTo(SELF, 1), true, false, true, false));
     }
 
     @Test

@@ -1,0 +1,75 @@
+package dev.grapevine.spring.hibernate;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.Codecs;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A request or reply of the lease service. A request without a view only delivers its sender's locks, and has no reply.
+ *
+ * @param lease in a request, the view for which it asks a lease; in a reply, the granted nanoseconds; otherwise 0
+ * @param roles in a reply, the roles that the sender caches
+ * @param mark in a reply, the sender's eviction mark
+ */
+record LeaseMessage(long lease, SlotTable.Locks locks, List<Integer> roles, String mark) {
+
+    static final Codec<LeaseMessage> CODEC = new Codec<>() {
+
+        private static final byte VERSION = 1;
+
+        @Override
+        public String name() {
+            return "hibernate-lease";
+        }
+
+        @Override
+        public Bytes encode(LeaseMessage message) {
+            byte[] mark = message.mark.getBytes(StandardCharsets.UTF_8);
+            int integers = 3 + message.locks.slots().size() + message.roles.size();
+            ByteBuffer out = ByteBuffer.allocate(1 + 2 * Long.BYTES + integers * Integer.BYTES + mark.length);
+            out.put(VERSION).putLong(message.lease).putLong(message.locks.number());
+            for (List<Integer> list : List.of(message.locks.slots(), message.roles)) {
+                out.putInt(list.size());
+                list.forEach(out::putInt);
+            }
+            return Bytes.wrap(out.putInt(mark.length).put(mark).array());
+        }
+
+        @Override
+        public LeaseMessage decode(Bytes bytes) {
+            ByteBuffer in = bytes.asByteBuffer();
+            if (in.get() != VERSION) {
+                throw new IllegalArgumentException("Unknown version of a lease message: " + bytes.get(0));
+            }
+            long lease = in.getLong();
+            SlotTable.Locks locks = new SlotTable.Locks(in.getLong(), readList(in));
+            List<Integer> roles = readList(in);
+            int length = in.getInt();
+            return new LeaseMessage(lease, locks, roles, Codecs.utf8().decode(bytes.slice(in.position(), length)));
+        }
+
+        private List<Integer> readList(ByteBuffer in) {
+            List<Integer> list = new ArrayList<>();
+            for (int left = in.getInt(); left > 0; left--) {
+                list.add(in.getInt());
+            }
+            return list;
+        }
+    };
+
+    /** Reads the reply of a member of 0.7.0, which takes no locks, and waits for every member that answers in time. */
+    static LeaseMessage ofPreviousRelease(String reply, Duration length) {
+        String[] lines = reply.split("\n", -1);
+        List<Integer> roles = Stream.of(lines[0].split(" "))
+                .filter(role -> !role.isEmpty())
+                .map(Integer::valueOf)
+                .toList();
+        return new LeaseMessage(length.toNanos(), SlotTable.Locks.NONE, roles, lines[1]);
+    }
+}
