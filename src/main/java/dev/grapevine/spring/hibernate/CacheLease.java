@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -81,26 +82,30 @@ final class CacheLease {
         return managed.step(any -> {
             followMembers();
             return Mono.when(
-                    tracker.service.serve(request -> Mono.justOrEmpty(answer(request.sender(), request.value()))),
-                    tracker.previousService.serve(request -> Mono.just(
-                            roles.keySet().stream().map(role -> role + " ").collect(Collectors.joining()) + "\n"
-                                    + caches.evictionMark())));
+                            tracker.service.serve(
+                                    request -> Mono.justOrEmpty(answer(request.sender(), request.value()))),
+                            tracker.previousService.serve(request -> Mono.just(
+                                    roles.keySet().stream()
+                                                    .map(role -> role + " ")
+                                                    .collect(Collectors.joining()) + "\n" + caches.evictionMark())))
+                    .doOnSuccess(announced -> introduce());
         });
     }
 
-    /** An instance without reads must also learn what a member caches, before that member has gone. */
+    /** One renewal exchanges the roles, so that a member's departure causes no needless bypass on an idle instance. */
+    private void introduce() {
+        node.ready().doOnSuccess(ready -> renew()).onErrorComplete().subscribe();
+    }
+
+    /** An instance without reads must also know who has gone. */
     private void followMembers() {
         node.membership()
                 .filter(event ->
                         !isSimulated && !event.member().id().equals(node.self().id()))
                 .subscribe(event -> {
-                    boolean hasLeft = event.type() == MembershipEvent.Type.LEFT;
-                    tracker.writers.seen(event.member(), hasLeft);
-                    if (hasLeft || event.type() == MembershipEvent.Type.DIED) {
-                        renew();
-                    }
+                    tracker.writers.seen(event.member(), event.type() == MembershipEvent.Type.LEFT);
+                    updateWriters();
                 });
-        node.ready().doOnSuccess(ready -> renew()).onErrorComplete().subscribe();
     }
 
     /** The order matters: a commit locks before it looks for grants, and evicts before it unlocks. */
@@ -109,12 +114,22 @@ final class CacheLease {
         if (request.lease() == 0) {
             return null;
         }
+        tracker.writers.caches(sender, request.roles());
         boolean isGranted = tracker.confirmer.grant(sender.origin(), request.lease(), peers().keySet());
+        return message(isGranted ? tracker.leaseLength.toNanos() : 0, caches::evictionMark);
+    }
+
+    private LeaseMessage message(long lease, Supplier<String> mark) {
         return new LeaseMessage(
-                isGranted ? tracker.leaseLength.toNanos() : 0,
-                tracker.slots.ownLocks(tracker.nanos()),
-                List.copyOf(roles.keySet()),
-                caches.evictionMark());
+                lease, tracker.slots.ownLocks(tracker.nanos()), List.copyOf(roles.keySet()), mark.get());
+    }
+
+    /** Returns the peers to ask. */
+    private synchronized Map<Origin, Member> updateWriters() {
+        Map<Origin, Member> peers = peers();
+        long now = tracker.nanos();
+        tracker.writers.update(origins(node.members()), peers, grant.term.isValid(now), now);
+        return peers;
     }
 
     /** Includes the members that have left and still run. */
@@ -162,15 +177,14 @@ final class CacheLease {
         if (!renewal.isDone() || hasLeft()) {
             return;
         }
-        Map<Origin, Member> peers = peers();
         long start = tracker.nanos();
-        tracker.writers.update(origins(node.members()), peers, grant.term.isValid(start), start);
+        Map<Origin, Member> peers = updateWriters();
         String obstacle = obstacle();
         if (obstacle != null) {
             report(obstacle);
             return;
         }
-        LeaseMessage request = tracker.request(ReadLease.view(node.self().origin(), peers.keySet()));
+        LeaseMessage request = message(ReadLease.view(node.self().origin(), peers.keySet()), () -> "");
         Set<Origin> current = origins(tracker.service.responders());
         Set<Origin> previous = origins(tracker.previousService.responders());
         renewal = Flux.fromIterable(peers.values())

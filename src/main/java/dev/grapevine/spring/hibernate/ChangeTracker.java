@@ -82,7 +82,7 @@ final class ChangeTracker {
         this.service = node.service(InternalNames.HIBERNATE_LEASES, LeaseMessage.CODEC, LeaseMessage.CODEC);
         this.previousService = node.service("grapevine.hibernate", Codecs.utf8(), Codecs.utf8());
         this.confirmer =
-                new PeerConfirmer<>(service, () -> request(0), node::self, node::maxLinks, leaseLength, scheduler);
+                new PeerConfirmer<>(service, this::locksOnly, node::self, node::maxLinks, leaseLength, scheduler);
         this.shared = caches.registerTracked(
                 "grapevine.hibernate", Codecs.byteArray(), this::received, () -> slots.clear(nanos()));
     }
@@ -95,8 +95,8 @@ final class ChangeTracker {
         return slots.timestamp(nanos());
     }
 
-    LeaseMessage request(long view) {
-        return new LeaseMessage(view, slots.ownLocks(nanos()), List.of(), "");
+    private LeaseMessage locksOnly() {
+        return new LeaseMessage(0, slots.ownLocks(nanos()), List.of(), "");
     }
 
     /** Locks slots, and returns when no instance serves them. */

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * A request or reply of the lease service. A request without a view only delivers its sender's locks, and has no reply.
  *
  * @param lease in a request, the view for which it asks a lease; in a reply, the granted nanoseconds; otherwise 0
- * @param roles in a reply, the roles that the sender caches
+ * @param roles in a renewal and its reply, the roles that the sender caches
  * @param mark in a reply, the sender's eviction mark
  */
 record LeaseMessage(long lease, SlotTable.Locks locks, List<Integer> roles, String mark) {

@@ -61,6 +61,7 @@ final class SlotTable {
     private final AtomicLong clock = new AtomicLong();
     private final AtomicLongArray changedAt = new AtomicLongArray(SLOTS);
     private final Map<Integer, Integer> lockCounts = new ConcurrentHashMap<>();
+    private final Map<Integer, Integer> ownCounts = new TreeMap<>();
     private final NavigableMap<Long, Lock> own = new TreeMap<>();
     private final Map<Origin, Locks> others = new HashMap<>();
     private long number;
@@ -160,7 +161,8 @@ final class SlotTable {
     synchronized Lock lock(Collection<Integer> slots, long now) {
         Lock lock = new Lock(++number, new TreeSet<>(slots), now);
         own.put(lock.number, lock);
-        count(lock.slots, 1);
+        count(lockCounts, lock.slots, 1);
+        count(ownCounts, lock.slots, 1);
         return lock;
     }
 
@@ -169,23 +171,20 @@ final class SlotTable {
         boolean wasHeld = own.remove(lock.number) != null;
         if (wasHeld) {
             number++;
-            count(lock.slots, -1);
+            count(lockCounts, lock.slots, -1);
+            count(ownCounts, lock.slots, -1);
         }
         return wasHeld;
     }
 
     /** Ends this instance's overdue locks, and returns the rest. */
     synchronized Locks ownLocks(long now) {
-        SortedSet<Integer> slots = new TreeSet<>();
-        for (Lock lock : List.copyOf(own.values())) {
-            if (now - lock.since < LOCK_NANOS) {
-                slots.addAll(lock.slots);
-            } else {
-                stamp(lock.slots, List.of(), now);
-                unlock(lock);
-            }
+        while (!own.isEmpty() && now - own.firstEntry().getValue().since >= LOCK_NANOS) {
+            Lock overdue = own.firstEntry().getValue();
+            stamp(overdue.slots, List.of(), now);
+            unlock(overdue);
         }
-        return new Locks(number, slots.size() > MAX_LOCKED ? List.of(ALL) : List.copyOf(slots));
+        return new Locks(number, ownCounts.size() > MAX_LOCKED ? List.of(ALL) : List.copyOf(ownCounts.keySet()));
     }
 
     /** Replaces a member's locks, unless newer ones have arrived. */
@@ -193,9 +192,9 @@ final class SlotTable {
         Locks old = others.getOrDefault(member, Locks.NONE);
         if (locks.number > old.number) {
             others.put(member, locks);
-            count(locks.slots, 1);
+            count(lockCounts, locks.slots, 1);
             stamp(old.slots, List.of(), now);
-            count(old.slots, -1);
+            count(lockCounts, old.slots, -1);
         }
     }
 
@@ -205,7 +204,7 @@ final class SlotTable {
         others.remove(member);
     }
 
-    private void count(Collection<Integer> slots, int change) {
-        slots.forEach(slot -> lockCounts.merge(slot, change, (a, b) -> a + b == 0 ? null : a + b));
+    private static void count(Map<Integer, Integer> counts, Collection<Integer> slots, int change) {
+        slots.forEach(slot -> counts.merge(slot, change, (a, b) -> a + b == 0 ? null : a + b));
     }
 }

@@ -67,9 +67,9 @@ final class WriterTable {
     }
 
     /**
-     * Handles the departures before a renewal.
+     * Handles the departures. It must precede each renewal.
      *
-     * @param asked the peers that the renewal asks, which includes those that have left and still run
+     * @param asked the peers that a renewal asks, which includes those that have left and still run
      * @param isLeased whether the last term still runs, so that no writer has gone on without this instance
      */
     synchronized void update(Set<Origin> members, Map<Origin, Member> asked, boolean isLeased, long now) {

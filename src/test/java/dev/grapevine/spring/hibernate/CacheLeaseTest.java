@@ -244,4 +244,15 @@ class CacheLeaseTest {
 
         assertThat(cluster.time().minus(start)).isLessThan(ofMillis(50));
     }
+
+    @Test
+    void anIdleInstanceKnowsWhatACrashedMemberCached() {
+        start(SimulatedCluster.builder().members(3));
+        List.of(0, 1, 2).forEach(member -> open(member, "products"));
+        cluster.advance(ofSeconds(1));
+
+        cluster.crash(2);
+
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(3))).isTrue();
+    }
 }

@@ -459,12 +459,12 @@ class HibernateCacheTest {
 
     /** Each wait for the other members takes a lock and releases it. */
     private static long roundTrips(Consumer<Session> work) {
-        long before = TRACKERS.get(0).request(0).locks().number();
+        long before = TRACKERS.get(0).slots.ownLocks(System.nanoTime()).number();
         writer.inSession(session -> {
             session.beginTransaction();
             work.accept(session);
         });
-        return (TRACKERS.get(0).request(0).locks().number() - before) / 2;
+        return (TRACKERS.get(0).slots.ownLocks(System.nanoTime()).number() - before) / 2;
     }
 
     @ParameterizedTest

@@ -174,7 +174,12 @@ final class PendingCall {
 
     /** Returns a part whose required operations a peer has yet to confirm, if any. */
     @Nullable Part lackedBy(Origin peer) {
-        return parts.stream().filter(part -> !part.at(peer).stored).findFirst().orElse(null);
+        for (Part part : parts) {
+            if (!part.at(peer).stored) {
+                return part;
+            }
+        }
+        return null;
     }
 
     /** Returns whether a peer has done all that the call needs of it so far. */
