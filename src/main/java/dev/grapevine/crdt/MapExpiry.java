@@ -37,7 +37,7 @@ final class MapExpiry {
         Set<Dot> live = new HashSet<>();
         for (Sibling sibling : all) {
             if (TypedValue.isRenewal(sibling.value())) {
-                renewals.putIfAbsent(TypedValue.original(sibling.value()), sibling);
+                renewals.merge(TypedValue.original(sibling.value()), sibling, (a, b) -> outranks(a, b) ? a : b);
                 continue;
             }
             boolean isWinner = live.isEmpty();
@@ -51,6 +51,11 @@ final class MapExpiry {
         return held.filter(sibling -> live.contains(sibling.dot()));
     }
 
+    private static boolean outranks(Sibling one, Sibling other) {
+        int order = Long.compare(TypedValue.revision(one.value()), TypedValue.revision(other.value()));
+        return order == 0 ? one.beats(other) : order > 0;
+    }
+
     /** Returns whether one of the live values is a renewal that depends on this value. */
     static boolean isRenewed(Sibling original, Siblings live) {
         return live.all().stream().anyMatch(other -> TypedValue.renews(other.value(), original.value()));
@@ -62,7 +67,7 @@ final class MapExpiry {
         return held.all().stream().anyMatch(other -> other.value().equals(original))
                 && held.all().stream()
                         .anyMatch(other -> other.deadline() > now
-                                && renewal.beats(other)
+                                && outranks(renewal, other)
                                 && TypedValue.original(other.value()).equals(original));
     }
 }

@@ -116,8 +116,7 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
                 throw new IllegalArgumentException(
                         "Cannot decode typed value: its time to live is malformed or out of range");
             }
-            content = lastOfNumber(bytes, 2) + 1;
-            content = hasNewTimeToLive(bytes) ? lastOfNumber(bytes, content) + 1 : content;
+            content = lastOfNumber(bytes, revision(bytes) > 0 ? afterRevision(bytes) : 2) + 1;
         }
         return new TypedValue(
                 bytes.get(0) & 0xff, isPresence(bytes), timeToLive, bytes.slice(content, bytes.length() - content));
@@ -159,25 +158,33 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
     }
 
     /**
-     * Returns a renewal with the given TTL. If that differs from the original's, it has a second redundant byte, which
-     * limits it to 139 years, and the original's TTL follows. 0.7.0 finds no original for such a renewal, and hides it.
+     * Returns a renewal of a value or of its renewal, with the given TTL. A changed TTL has a second redundant byte, which
+     * limits it to 139 years. The {@link #revision} and the original's TTL follow, so 0.7.0 finds no original, and hides it.
      */
-    public static Bytes renewal(Bytes original, long timeToLive) {
-        if (timeToLive == timeToLive(original)) {
-            return renewal(original);
+    public static Bytes renewal(Bytes value, long timeToLive) {
+        if (timeToLive == timeToLive(value)) {
+            return renewal(value);
         }
-        byte[] head = Arrays.copyOf(new byte[] {EXPIRING_MAP, EXPIRES}, 2 + MAX_NUMBER);
+        Bytes original = original(value);
+        byte[] head = Arrays.copyOf(new byte[] {EXPIRING_MAP, EXPIRES}, 2 + 2 * MAX_NUMBER);
         int end = Varints.write(head, 2, Math.min(timeToLive, (1L << (7 * (MAX_NUMBER - 2))) - 1));
         head[end - 1] |= (byte) 0x80;
         head[end] = (byte) 0x80;
-        byte[] marked = Arrays.copyOf(head, end + original.length());
-        original.slice(2, original.length() - 2).copyTo(marked, end + 2);
+        end = Varints.write(head, end + 2, Math.min(revision(value) + 1, LONGEST));
+        byte[] marked = Arrays.copyOf(head, end + original.length() - 2);
+        original.slice(2, original.length() - 2).copyTo(marked, end);
         return Bytes.wrap(marked);
     }
 
-    private static boolean hasNewTimeToLive(Bytes bytes) {
+    /** Returns how often renewals have changed a value's TTL. A change wins over a concurrent renewal without one. */
+    static long revision(Bytes bytes) {
         int last = isRenewal(bytes) ? lastOfNumber(bytes, 2) : 0;
-        return last > 3 && bytes.get(last - 1) == (byte) 0x80 && read(bytes, last + 1) != FOR_EVER;
+        long revision = last > 3 && bytes.get(last - 1) == (byte) 0x80 ? read(bytes, last + 1) : FOR_EVER;
+        return revision == FOR_EVER || read(bytes, afterRevision(bytes)) == FOR_EVER ? 0 : revision;
+    }
+
+    private static int afterRevision(Bytes bytes) {
+        return lastOfNumber(bytes, lastOfNumber(bytes, 2) + 1) + 1;
     }
 
     /** Returns whether a value is a renewal of the given original. */
@@ -191,7 +198,7 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
             return value;
         }
         TypedValue renewal = read(value);
-        long own = hasNewTimeToLive(value) ? read(value, lastOfNumber(value, 2) + 1) : renewal.timeToLive;
+        long own = revision(value) > 0 ? read(value, afterRevision(value)) : renewal.timeToLive;
         return new TypedValue(renewal.type, renewal.isPresence, own, renewal.content).toBytes();
     }
 

@@ -181,7 +181,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
 
     /**
      * Like {@link #touch(Object)}, with a new time to live, which later touches and updates keep. It neither revives a
-     * removed key nor undoes a concurrent write. Of two concurrent touches, the later one wins.
+     * removed key nor undoes a concurrent write. It wins over a concurrent touch that keeps the duration.
      *
      * @param key the key
      * @param timeToLive how long the entry is visible from now, which may be shorter than before; capped at 139 years

@@ -18,6 +18,7 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
@@ -119,5 +120,15 @@ class TouchWithDurationTest {
         for (Duration duration : List.of(ofSeconds(-1), Duration.ZERO, Duration.ofNanos(1))) {
             assertThatThrownBy(() -> await(map(0).touch("k", duration))).isInstanceOf(IllegalArgumentException.class);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 3", "1, 3", "0, 60", "1, 60"})
+    void aNewDurationWinsOverAConcurrentPlainTouch(int member, int seconds) {
+        await(map(0).touch("k", ofSeconds(40)));
+
+        await(map(member).touch("k", ofSeconds(seconds)).and(map(1 - member).touch("k")));
+
+        assertExpiresAfter(seconds, "admin");
     }
 }

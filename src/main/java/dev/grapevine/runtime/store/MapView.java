@@ -330,11 +330,11 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         List<Input.Write> renewals = new ArrayList<>(1);
         for (Sibling sibling : options.conflicts().isTold() ? siblings.latestFirst() : List.of(siblings.winner())) {
             Bytes written = TypedValue.read(sibling.value()).content();
-            Bytes original = TypedValue.isRenewal(sibling.value())
-                    ? TypedValue.original(sibling.value())
+            Bytes value = TypedValue.isRenewal(sibling.value())
+                    ? sibling.value()
                     : new TypedValue(type.number(), false, timeToLive(sibling), written).toBytes();
             long millis = timeToLive == null ? timeToLive(sibling) : timeToLive.toMillis();
-            renewals.add(0, writer.write(stored, TypedValue.renewal(original, millis))); // the winner stays the latest
+            renewals.add(0, writer.write(stored, TypedValue.renewal(value, millis))); // the winner stays the latest
         }
         return renewals;
     }

@@ -74,9 +74,11 @@ final class CacheTransaction implements CacheTransactionSynchronization, Session
         }
     }
 
-    /** Returns whether the application may have routed this transaction to a replica. */
+    /** Returns whether the application may have routed this session to a replica, as for a lazy load in a view. */
     private boolean isReadOnly() {
-        return session.isDefaultReadOnly() || TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+        return session.isDefaultReadOnly()
+                || !session.isTransactionInProgress()
+                || TransactionSynchronizationManager.isCurrentTransactionReadOnly();
     }
 
     /** A transaction on the primary must not get what another one has just read from a replica. */

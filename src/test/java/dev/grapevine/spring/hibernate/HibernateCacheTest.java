@@ -537,4 +537,20 @@ class HibernateCacheTest {
 
         assertEverywhere(balance, 5);
     }
+
+    @Test
+    void aLoadFromAReplicaOutsideATransactionIsHiddenFromWriters() throws SQLException {
+        cacheEverywhere(RATE);
+        writer.inTransaction(session -> session.find(Rate.class, Rate.ID).price = 7);
+
+        try (Connection replica = DriverManager.getConnection(URL);
+                Session view = writer.withOptions().connection(replica).openSession()) {
+            replica.setAutoCommit(false);
+            replica.createStatement().execute("update rate set price = 0");
+            assertThat(RATE.apply(view)).isEqualTo(0);
+            replica.rollback();
+        }
+
+        assertEverywhere(RATE, 7);
+    }
 }
