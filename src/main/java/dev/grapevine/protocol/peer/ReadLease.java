@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -208,12 +207,8 @@ public final class ReadLease {
                 deadline = now + length; // this member was paused, perhaps before it had sent the write
             }
             checkedAt = now;
-            List<Origin> lacking = peers.stream().filter(hasConfirmed.negate()).toList();
-            boolean mayBeOverlooked = lacking.size() >= readQuorum(peers.size() + 1)
-                    && lacking.stream().anyMatch(readers::containsKey);
-            boolean isAwaited =
-                    mayBeOverlooked || lacking.stream().anyMatch(peer -> awaits(peer, isHealthy.test(peer), now));
-            if ((isAwaited && deadline - now > 0) || untilSafe(hasConfirmed, now) > 0) {
+            if ((deadline - now > 0 && awaitsAny(peers, hasConfirmed, isHealthy, now))
+                    || untilSafe(hasConfirmed, now) > 0) {
                 return false;
             }
             for (Origin peer : peers) {
@@ -225,6 +220,23 @@ public final class ReadLease {
                 }
             }
             return true;
+        }
+
+        /** Also waits while a reader could find a quorum among the peers that lack the write. */
+        private boolean awaitsAny(
+                Collection<Origin> peers, Predicate<Origin> hasConfirmed, Predicate<Origin> isHealthy, long now) {
+            int lacking = 0;
+            boolean hasReader = false;
+            for (Origin peer : peers) {
+                if (!hasConfirmed.test(peer)) {
+                    if (awaits(peer, isHealthy.test(peer), now)) {
+                        return true;
+                    }
+                    lacking++;
+                    hasReader |= readers.containsKey(peer);
+                }
+            }
+            return hasReader && lacking >= readQuorum(peers.size() + 1);
         }
     }
 

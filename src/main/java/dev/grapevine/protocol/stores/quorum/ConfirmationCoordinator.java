@@ -174,7 +174,7 @@ public final class ConfirmationCoordinator {
             call.visibility = leases.lease.write(TypedValue.name(wanted.store()), peers::hasLeft, now.nanos());
             ask(call, now, out); // even if no peer is awaited, since a prompt answer makes one responsive again
         }
-        if (!advance(call, now, out)) {
+        if (!advance(call, leasePeers(List.of(call)), now, out)) {
             Group group = groups.computeIfAbsent(TypedValue.name(wanted.store()), map -> new Group());
             group.checkedAt = group.calls.isEmpty() ? now.nanos() : group.checkedAt;
             group.calls.add(call);
@@ -298,21 +298,32 @@ public final class ConfirmationCoordinator {
     /** Returns whether all calls have ended. */
     private boolean advance(Group group, Time now, Effects out) {
         group.checkedAt = now.nanos();
-        group.calls.removeIf(call -> advance(call, now, out));
-        group.view = group.calls.stream().anyMatch(call -> call.renewal != null) ? group.view : 0;
+        Set<Origin> leasePeers = leasePeers(group.calls);
+        group.calls.removeIf(call -> advance(call, leasePeers, now, out));
+        group.view = group.view != 0 && group.calls.stream().anyMatch(call -> call.renewal != null) ? group.view : 0;
         group.calls.forEach(call -> ask(call, now, out)); // after all writes of this step
         return group.calls.isEmpty();
     }
 
+    /** Computed once for a burst of calls, and only if one of them needs it. */
+    private Set<Origin> leasePeers(List<PendingCall> calls) {
+        for (PendingCall call : calls) {
+            if (call.visibility != null || call.renewal != null) {
+                return leases.peers();
+            }
+        }
+        return Set.of();
+    }
+
     /** Returns whether the call has ended. */
-    private boolean advance(PendingCall call, Time now, Effects out) {
+    private boolean advance(PendingCall call, Set<Origin> leasePeers, Time now, Effects out) {
         Set<Origin> present = peers.present().keySet();
         ReadLease.Renewal renewal = call.renewal;
         if (call.visibility != null) {
-            return report(leases.advance(call, call.visibility, now), out);
+            return report(leases.advance(call, call.visibility, leasePeers, now), out);
         } else if (renewal != null) {
             call.checkApplied(stores);
-            return report(leases.advance(call, renewal, tracker.isReady(), now), out);
+            return report(leases.advance(call, renewal, leasePeers, tracker.isReady(), now), out);
         }
         call.useCensus(tracker.censusHash(), lastQuery);
         long elapsed = now.nanos() - call.startedAt;

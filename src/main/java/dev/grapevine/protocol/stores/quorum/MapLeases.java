@@ -73,10 +73,10 @@ final class MapLeases {
                 && lease.grant(TypedValue.name(query.store()), reader, query.view(), self, peers(), now.nanos());
     }
 
-    Effect.@Nullable Confirmed advance(PendingCall call, ReadLease.Write write, Time now) {
+    Effect.@Nullable Confirmed advance(PendingCall call, ReadLease.Write write, Set<Origin> peers, Time now) {
         demand.add(view.present().size() - 1, 0);
         boolean isComplete = write.isComplete(
-                peers(),
+                peers,
                 peer -> call.lackedBy(peer) == null,
                 peer -> view.isPresent(peer) && cluster.isResponsive(peer),
                 peer -> missed.compute(peer, (same, old) -> view.isReachable(peer) ? call.lackedBy(peer) : null),
@@ -84,9 +84,9 @@ final class MapLeases {
         return isComplete ? new Effect.Confirmed(call.wanted.id(), Verdict.DONE, Set.of(), 0) : null;
     }
 
-    Effect.@Nullable Confirmed advance(PendingCall call, ReadLease.Renewal renewal, boolean hasData, Time now) {
+    Effect.@Nullable Confirmed advance(
+            PendingCall call, ReadLease.Renewal renewal, Set<Origin> peers, boolean hasData, Time now) {
         demand.add(view.present().size() - 1, 0);
-        Set<Origin> peers = peers();
         List<Origin> caughtUp = call.peers(peers, peer -> peer.caughtUp);
         boolean isReady = hasData && !cluster.isInInitialSync();
         ReadLease.Outcome outcome = isReady
