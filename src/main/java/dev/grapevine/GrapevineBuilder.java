@@ -398,7 +398,8 @@ public final class GrapevineBuilder {
 
     /**
      * Sets the heap that the buckets of all {@linkplain Grapevine#rateLimiter rate limits} may take on this member,
-     * apart from the {@link #stateBudget}. The default is 32 MiB, or 262,144 buckets. An evicted bucket is full again.
+     * apart from the {@link #stateBudget}. The default is 32 MiB, or 262,144 token buckets, which include the copies of
+     * other members' buckets. An evicted bucket is full again.
      *
      * @param bytes at least 1 MiB
      * @return this builder

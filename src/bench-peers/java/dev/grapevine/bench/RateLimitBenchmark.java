@@ -50,10 +50,8 @@ public final class RateLimitBenchmark {
             }
             turns.run(14, 5, (hosts, round) -> measure(hosts, round, arguments));
             turns.printTable();
-            turns.printRatio(MEDIAN, Kind.GRAPEVINE, Kind.BUCKET4J_ON_REDIS, "at most 1.2");
-            for (String column : List.of(TOTAL, SHARE, REMOTE)) {
-                turns.printRatio(column, Kind.GRAPEVINE, Kind.BUCKET4J_ON_REDIS, "at least 10");
-            }
+            turns.printRatio(MEDIAN, Kind.GRAPEVINE, Kind.BUCKET4J_ON_REDIS, "below 1");
+            turns.printRatio(REMOTE, Kind.GRAPEVINE, Kind.BUCKET4J_ON_REDIS_WITH_BATCHING, "above 1");
         }
     }
 

@@ -2,7 +2,10 @@ package dev.grapevine.bucket4j;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.limit.BucketStore;
+import io.github.bucket4j.Bandwidth;
+import io.github.bucket4j.BucketExceptions;
 import io.github.bucket4j.distributed.ExpirationAfterWriteStrategy;
+import io.github.bucket4j.distributed.expiration.BasedOnTimeForRefillingBucketUpToMaxExpirationAfterWriteStrategy;
 import io.github.bucket4j.distributed.proxy.AbstractProxyManager;
 import io.github.bucket4j.distributed.proxy.AbstractProxyManagerBuilder;
 import io.github.bucket4j.distributed.remote.AbstractBinaryTransaction;
@@ -17,9 +20,13 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
 
 /**
  * Keeps Bucket4j's buckets in the cluster, with the guarantees and the memory limit of a
@@ -35,15 +42,17 @@ public final class GrapevineProxyManager extends AbstractProxyManager<String> {
     private static final byte[] REMOVE = {};
 
     private final BucketStore store;
+    private final @Nullable Duration timeout;
 
     private GrapevineProxyManager(Builder builder) {
         super(builder.getClientSideConfig());
         this.store = builder.grapevine.bucketStore("bucket4j", GrapevineProxyManager::apply);
+        this.timeout = builder.getRequestTimeoutNanos().map(Duration::ofNanos).orElse(null);
     }
 
     /**
-     * Returns a builder with Bucket4j's usual options. The request timeout has no effect: a call waits a second for
-     * each of at most two members.
+     * Returns a builder with Bucket4j's usual options. By default, a bucket expires a minute after it has refilled.
+     * Without a request timeout, a call waits a second for each of at most two members that do not answer.
      *
      * @param grapevine the node, which need not be running
      * @return the builder
@@ -59,6 +68,8 @@ public final class GrapevineProxyManager extends AbstractProxyManager<String> {
 
         private Builder(Grapevine grapevine) {
             this.grapevine = grapevine;
+            expirationAfterWrite(
+                    ExpirationAfterWriteStrategy.basedOnTimeForRefillingBucketUpToMax(Duration.ofMinutes(1)));
         }
 
         @Override
@@ -91,22 +102,56 @@ public final class GrapevineProxyManager extends AbstractProxyManager<String> {
             @Override
             protected void setRawState(byte[] bytes, RemoteBucketState state) {
                 ExpirationAfterWriteStrategy expiry = getExpirationStrategy();
-                long millis = expiry == null ? -1 : expiry.calculateTimeToLiveMillis(state, getCurrentTimeNanos());
+                long millis = expiry == null || (expiresWhenFull(expiry) && hasCredit(state))
+                        ? -1
+                        : expiry.calculateTimeToLiveMillis(state, getCurrentTimeNanos());
                 bucket.set(bytes, millis < 0 ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(millis));
             }
         }.execute();
     }
 
+    private static boolean expiresWhenFull(ExpirationAfterWriteStrategy expiry) {
+        return expiry instanceof BasedOnTimeForRefillingBucketUpToMaxExpirationAfterWriteStrategy;
+    }
+
+    /** Returns whether {@code forceAddTokens} has raised a bucket above its capacity, which a new one would lack. */
+    private static boolean hasCredit(RemoteBucketState state) {
+        Bandwidth[] limits = state.getConfiguration().getBandwidths();
+        for (int i = 0; i < limits.length; i++) {
+            if (state.getState().getCurrentSize(i) > limits[i].getCapacity()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private Mono<byte[]> run(String key, byte[] command) {
+        Duration limit = timeout;
+        return limit == null
+                ? store.execute(key, command)
+                : store.execute(key, command, limit)
+                        .onErrorMap(
+                                TimeoutException.class,
+                                late -> BucketExceptions.timeoutReached(limit.toNanos(), limit.toNanos()));
+    }
+
+    /** Throws Bucket4j's own exception for a timeout, as its other proxy managers do. */
+    private static <T> T await(CompletableFuture<T> result) {
+        try {
+            return result.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof io.github.bucket4j.TimeoutException late ? late : e;
+        }
+    }
+
     @Override
     protected <T> CommandResult<T> execute(String key, Request<T> request) {
-        return executeAsync(key, request).join();
+        return await(executeAsync(key, request));
     }
 
     @Override
     protected <T> CompletableFuture<CommandResult<T>> executeAsync(String key, Request<T> request) {
-        return store.execute(key, encode(request))
-                .map(GrapevineProxyManager::<T>decode)
-                .toFuture();
+        return run(key, encode(request)).map(GrapevineProxyManager::<T>decode).toFuture();
     }
 
     /** Bucket4j's helper for this has different signatures in its minor versions. */
@@ -137,12 +182,12 @@ public final class GrapevineProxyManager extends AbstractProxyManager<String> {
 
     @Override
     public void removeProxy(String key) {
-        removeAsync(key).join();
+        await(removeAsync(key));
     }
 
     @Override
     protected CompletableFuture<Void> removeAsync(String key) {
-        return store.execute(key, REMOVE).then().toFuture();
+        return run(key, REMOVE).then().toFuture();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.grapevine.limit;
 
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
@@ -17,6 +18,18 @@ public interface BucketStore {
      * @return the reply. It fails only if the operation throws
      */
     Mono<byte[]> execute(String key, byte[] command);
+
+    /**
+     * Runs a command with a timeout.
+     *
+     * @param key the key, of any length
+     * @param command the argument of the store's {@link Operation}
+     * @param timeout how long to wait for the reply
+     * @return the reply, or a {@link java.util.concurrent.TimeoutException}, after which the command may still run
+     */
+    default Mono<byte[]> execute(String key, byte[] command, Duration timeout) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support a timeout");
+    }
 
     /** Interprets commands. It runs under a lock, so it must be quick and must not block. */
     @FunctionalInterface
@@ -43,7 +56,8 @@ public interface BucketStore {
         long nanosToLive();
 
         /**
-         * Replaces the state. Of two members' states for one key, the one that expires later is kept.
+         * Replaces the state. If two members have changed it independently, the state that expires later is kept, or
+         * within a second, the later write. A write that removes the state or shortens its life wins in any case.
          *
          * @param state the state, which must not be modified afterwards
          * @param nanosToLive the time until it expires; 0 removes it

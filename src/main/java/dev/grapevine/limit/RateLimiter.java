@@ -11,8 +11,9 @@ import reactor.core.publisher.Mono;
  * logins.tryAcquire(user).flatMap(verdict -> verdict.isGranted() ? login(user) : refuse(verdict));
  * }</pre>
  *
- * <p>Each key's bucket is in the memory of one member, and is handed over when members join or leave. After a crash or
- * a pause of that member, and on each side of a partition, the limit may be granted once more.
+ * <p>One member decides each key, and copies its bucket to a second in the background. After a crash or a pause of that
+ * member, only the permits of its last moment may be granted again. Each side of a partition may use what remains of a
+ * bucket, or the whole limit if it has neither copy.
  *
  * <p>All methods are thread-safe and non-blocking. Applications should not implement this interface: later releases may
  * add methods to it.
@@ -41,17 +42,54 @@ public interface RateLimiter {
     Mono<Verdict> tryAcquire(String key, long permits);
 
     /**
+     * Returns the verdict that {@link #tryAcquire(String)} would get, without taking a permit. Concurrent callers can
+     * all see the last permit as free.
+     *
+     * @param key the key, of any length
+     * @return a {@code Mono} that behaves like that of {@link #tryAcquire(String, long)}
+     */
+    default Mono<Verdict> peek(String key) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support peek");
+    }
+
+    /**
+     * Waits for a permit for up to a minute, or the limit's period if that is longer.
+     *
+     * @param key the key, of any length
+     * @return a {@code Mono} that behaves like that of {@link #acquire(String, Duration)}
+     */
+    default Mono<Void> acquire(String key) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support acquire");
+    }
+
+    /**
+     * Reserves the next permit, and waits until it is free. The callers of all members are served in the order of their
+     * reservations. If one cancels, this member's later callers move up. The spare permit is returned, unless another
+     * member has reserved a later one.
+     *
+     * @param key the key, of any length
+     * @param maxWait the bound of the wait for the permit, which is known when it is reserved
+     * @return a {@code Mono} that reserves a permit for each subscription, and completes empty when it may be used. It
+     *     fails at once with {@link RateLimitExceededException} if that would take longer than {@code maxWait}. It fails
+     *     with {@link IllegalStateException} if it must wait and the node is not running, or if 65,536 callers wait
+     * @throws IllegalArgumentException if {@code maxWait} is negative
+     */
+    default Mono<Void> acquire(String key, Duration maxWait) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support acquire");
+    }
+
+    /**
      * Refills a key's bucket, for example after a successful login.
      *
      * @param key the key
-     * @return a {@code Mono} that completes when the bucket is full
+     * @return a {@code Mono} that completes when both copies are full, or 250 ms after the first if the second is late
      */
     Mono<Void> reset(String key);
 
     /**
      * The result of an attempt.
      *
-     * @param isGranted whether the permits were taken
+     * @param isGranted whether the permits were taken, or for {@link #peek}, would be
      * @param remaining the permits that are left
      * @param retryAfter the time until the same attempt would be granted, which is zero if enough permits are left
      */

@@ -4,10 +4,8 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.bucket4j.GrapevineProxyManager;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.OnFeatureEnabled;
-import io.github.bucket4j.distributed.ExpirationAfterWriteStrategy;
 import io.github.bucket4j.distributed.proxy.AsyncProxyManager;
 import io.github.bucket4j.distributed.proxy.ProxyManager;
-import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -25,10 +23,7 @@ class GrapevineBucket4jAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     ProxyManager<String> grapevineProxyManager(Grapevine grapevine) {
-        return GrapevineProxyManager.builder(grapevine)
-                .expirationAfterWrite(
-                        ExpirationAfterWriteStrategy.basedOnTimeForRefillingBucketUpToMax(Duration.ofMinutes(1)))
-                .build();
+        return GrapevineProxyManager.builder(grapevine).build();
     }
 
     @Bean

@@ -3,14 +3,21 @@ package dev.grapevine.bucket4j;
 import static java.time.Duration.ofDays;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.simulation.SimulatedCluster;
 import io.github.bucket4j.BucketConfiguration;
+import io.github.bucket4j.TimeoutException;
+import io.github.bucket4j.distributed.AsyncBucketProxy;
 import io.github.bucket4j.distributed.proxy.AsyncProxyManager;
+import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -59,6 +66,65 @@ class GrapevineProxyManagerTest {
         }
 
         assertThat(granted(3)).isZero();
+    }
+
+    @Test
+    void aCrashKeepsTheBucketsAndTheTokensThatWereAdded() {
+        for (int key = 0; key < 12; key++) {
+            await(bucket(0, "user" + key, LIMIT).tryConsume(100));
+            await(bucket(1, "user" + key, LIMIT).addTokens(30));
+        }
+
+        cluster.crash(0);
+
+        for (int key = 0; key < 12; key++) {
+            assertThat(await(bucket(2, "user" + key, LIMIT).getAvailableTokens()))
+                    .isEqualTo(30);
+        }
+    }
+
+    @Test
+    void aBucketExpiresAMinuteAfterItHasRefilledUnlessItHasCredit() {
+        await(bucket(0, "idle", perSecond(10)).tryConsume(1));
+        await(bucket(0, "paid", perSecond(10)).forceAddTokens(500));
+
+        cluster.advance(ofSeconds(65));
+
+        assertThat(await(bucket(1, "idle", perSecond(50)).getAvailableTokens())).isEqualTo(50);
+        assertThat(await(bucket(1, "paid", perSecond(50)).getAvailableTokens())).isEqualTo(510);
+    }
+
+    @Test
+    void theRequestTimeoutEndsCallsToAFrozenMember() {
+        managers.put(
+                0,
+                GrapevineProxyManager.builder(cluster.node(0))
+                        .requestTimeout(Duration.ofMillis(100))
+                        .build()
+                        .asAsync());
+        cluster.stall(2, ofSeconds(3));
+        List<CompletableFuture<Boolean>> calls = IntStream.range(0, 30)
+                .mapToObj(key -> bucket(0, "user" + key, LIMIT).tryConsume(1))
+                .toList();
+
+        cluster.advance(Duration.ofMillis(101));
+
+        assertThat(calls).allMatch(CompletableFuture::isDone).anyMatch(call -> !call.isCompletedExceptionally());
+        assertThat(calls).anySatisfy(call -> assertThatThrownBy(call::join).hasCauseInstanceOf(TimeoutException.class));
+    }
+
+    private static BucketConfiguration perSecond(int permits) {
+        return BucketConfiguration.builder()
+                .addLimit(limit -> limit.capacity(permits).refillGreedy(permits, ofSeconds(1)))
+                .build();
+    }
+
+    private AsyncBucketProxy bucket(int member, String key, BucketConfiguration limit) {
+        return managers.get(member).getProxy(key, () -> CompletableFuture.completedFuture(limit));
+    }
+
+    private <T> @Nullable T await(CompletableFuture<T> call) {
+        return cluster.await(Mono.fromFuture(call), ofSeconds(3));
     }
 
     @Test

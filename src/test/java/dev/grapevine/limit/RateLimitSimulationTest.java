@@ -116,6 +116,11 @@ class RateLimitSimulationTest {
         Seeds.run("RateLimitSimulationTest", 200, seed -> test.accept(new Scenario(seed, members)));
     }
 
+    /** A key gets about two of the calls in the 25 ms by which a copy lags. */
+    private static void assertWithinLag(int total) {
+        assertThat(total).isBetween(PERMITS, PERMITS + 8);
+    }
+
     @Test
     void exactlyTheLimitPassesOfSimultaneousCallsRightAfterTheLimitersOpen() {
         run(3, scenario -> {
@@ -190,7 +195,7 @@ class RateLimitSimulationTest {
 
     @Test
     @Tag("ci")
-    void aFrozenMemberDelaysCallsByASecondAndGrantsTheLimitAtMostOnceMore() {
+    void aFrozenMemberDelaysCallsByASecondAndGrantsOnlyItsLastPermitsAgain() {
         run(3, scenario -> {
             scenario.load(ofMillis(300));
             scenario.serving.remove((Integer) 2);
@@ -204,14 +209,13 @@ class RateLimitSimulationTest {
             assertThat(scenario.slowest).as("once it is known").isLessThan(ofMillis(50));
             scenario.cluster.advance(ofSeconds(2));
 
-            assertThat(scenario.totals().values())
-                    .allSatisfy(total -> assertThat(total).isLessThanOrEqualTo(2 * PERMITS));
+            assertThat(scenario.totals().values()).allSatisfy(RateLimitSimulationTest::assertWithinLag);
         });
     }
 
     @Test
     @Tag("ci")
-    void aCrashGrantsTheLimitAtMostOnceMore() {
+    void aCrashGrantsOnlyTheLastPermitsAgain() {
         run(3, scenario -> {
             scenario.load(ofMillis(300));
             scenario.serving.remove((Integer) 2);
@@ -219,8 +223,7 @@ class RateLimitSimulationTest {
             scenario.cluster.crash(2);
             scenario.load(ofSeconds(2));
 
-            assertThat(scenario.totals().values())
-                    .allSatisfy(total -> assertThat(total).isBetween(PERMITS, 2 * PERMITS));
+            assertThat(scenario.totals().values()).allSatisfy(RateLimitSimulationTest::assertWithinLag);
             assertThat(scenario.slowest).isLessThan(ofMillis(1_100));
         });
     }

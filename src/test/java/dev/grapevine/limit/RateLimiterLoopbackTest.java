@@ -4,16 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Await;
 import dev.grapevine.TestScale;
+import dev.grapevine.codec.Codecs;
 import dev.grapevine.limit.RateLimiter.Verdict;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.test.LoopbackCluster;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 
@@ -79,6 +84,36 @@ class RateLimiterLoopbackTest {
         assertGranted(limiters.get(1).tryAcquire("ann").flux(), 0);
         assertGranted(limiters.get(1).tryAcquire("key0").flux(), 1);
         assertThat(cluster.node(0).storeStats()).isEmpty();
+    }
+
+    @Test
+    @Tag("ci")
+    void anOperationThatBlocksDoesNotStallTheEventLoop() {
+        List<RateLimiter> limiters = open(1);
+        assertGranted(Flux.range(0, 30).flatMap(key -> limiters.get(0).tryAcquire("key" + key)), 30);
+        Sinks.Empty<Void> isBlocking = Sinks.empty();
+        CompletableFuture<byte[]> release = new CompletableFuture<>();
+        BucketStore store = cluster.node(1).bucketStore("slow", (bucket, command) -> {
+            isBlocking.tryEmitEmpty();
+            return release.join();
+        });
+        RequestService<String, String> echo = cluster.node(1).service("echo", Codecs.utf8(), Codecs.utf8());
+        echo.serve(request -> Mono.just(request.value())).block(Await.PATIENCE);
+        store.execute("key", new byte[0])
+                .subscribeOn(Schedulers.boundedElastic())
+                .subscribe();
+        isBlocking.asMono().block(Await.PATIENCE);
+
+        try {
+            assertGranted(Flux.range(0, 30).flatMap(key -> limiters.get(0).tryAcquire("key" + key)), 0);
+            assertThat(cluster.node(0)
+                            .service("echo", Codecs.utf8(), Codecs.utf8())
+                            .request("alive")
+                            .block(Await.PATIENCE))
+                    .isEqualTo("alive");
+        } finally {
+            release.complete(new byte[0]);
+        }
     }
 
     @Test

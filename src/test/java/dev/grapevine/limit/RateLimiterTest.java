@@ -12,6 +12,7 @@ import dev.grapevine.micrometer.MicrometerObserver;
 import dev.grapevine.simulation.SimulatedCluster;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
@@ -67,6 +68,47 @@ class RateLimiterTest {
     void aPeriodThatThePermitsDoNotDivideStillGrantsThemAll() {
         assertThat(attempt(open(RateLimit.of(7, ofSeconds(1))), "ann", 7).isGranted())
                 .isTrue();
+    }
+
+    @Test
+    void aWindowOpensWithItsFirstCallAndRefillsAllAtOnce() {
+        RateLimiter limiter = open(RateLimit.perWindow(5, ofSeconds(600)));
+        cluster.advance(ofSeconds(100));
+
+        assertThat(attempt(limiter, "ann", 3)).isEqualTo(new Verdict(true, 2, ofSeconds(600)));
+        cluster.advance(ofSeconds(400));
+        assertThat(attempt(limiter, "ann", 3)).isEqualTo(new Verdict(false, 2, ofSeconds(200)));
+        assertThat(attempt(limiter, "ann", 1)).isEqualTo(new Verdict(true, 1, Duration.ZERO));
+        assertThat(attempt(limiter, "ann", 1)).isEqualTo(new Verdict(true, 0, ofSeconds(200)));
+        cluster.advance(ofSeconds(199));
+        assertThat(attempt(limiter, "ann", 1)).isEqualTo(new Verdict(false, 0, ofSeconds(1)));
+        cluster.advance(ofSeconds(1));
+        assertThat(attempt(limiter, "ann", 5)).isEqualTo(new Verdict(true, 0, ofSeconds(600)));
+        cluster.await(limiter.reset("ann"), ofSeconds(1));
+        assertThat(attempt(limiter, "ann", 1)).isEqualTo(new Verdict(true, 4, Duration.ZERO));
+    }
+
+    @Test
+    void peekTakesNoPermitAndOpensNoWindow() {
+        for (RateLimit limit : List.of(RateLimit.of(1, ofSeconds(10)), RateLimit.perWindow(1, ofSeconds(10)))) {
+            RateLimiter limiter = open(limit);
+
+            assertThat(cluster.await(limiter.peek("ann"), ofSeconds(1))).isEqualTo(new Verdict(true, 1, Duration.ZERO));
+            cluster.advance(ofSeconds(4));
+            assertThat(attempt(limiter, "ann", 1).isGranted()).isTrue();
+            assertThat(cluster.await(limiter.peek("ann"), ofSeconds(1)))
+                    .isEqualTo(new Verdict(false, 0, ofSeconds(10)));
+        }
+    }
+
+    @Test
+    void aWindowDiffersFromATokenBucketAndHasNoBurstOfItsOwn() {
+        RateLimit window = RateLimit.perWindow(5, ofSeconds(1));
+
+        assertThat(window).isNotEqualTo(RateLimit.of(5, ofSeconds(1))).hasToString("5 per window of PT1S");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> window.withBurst(2))
+                .withMessageContaining("window");
     }
 
     @Test

@@ -114,6 +114,7 @@ final class FaultInjector {
                         .filter(instance -> instance.pausedUntil < timeline.now())
                         .doOnNext(instance -> {
                             instance.pausedUntil = timeline.now() + duration;
+                            instance.pauses.put(timeline.now(), instance.pausedUntil);
                             cluster.stall(host, Duration.ofMillis(duration));
                         })
                         .then(end);

@@ -30,5 +30,6 @@ enum Feature {
     /** With {@link #TOPICS}: subscribers have buffers of a few messages, which bursts exceed. One of them is too slow. */
     SMALL_BUFFERS,
     LATEST_READS,
-    HIBERNATE_CACHE
+    HIBERNATE_CACHE,
+    RATE_LIMITS
 }

@@ -29,6 +29,9 @@ final class Instance {
     /** The members in its view, and since when. */
     private final Map<Origin, Long> listedSince = new HashMap<>();
 
+    /** The end of each pause, by its start. */
+    final Map<Long, Long> pauses = new HashMap<>();
+
     @Nullable Origin origin;
 
     long readyAt = NEVER;

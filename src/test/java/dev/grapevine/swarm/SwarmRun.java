@@ -67,6 +67,7 @@ final class SwarmRun {
         use(plan.has(LEASES), LeaseWorkload::new);
         use(plan.has(Feature.LATEST_READS), LatestReadWorkload::new);
         use(plan.has(Feature.HIBERNATE_CACHE), HibernateWorkload::new);
+        use(plan.has(Feature.RATE_LIMITS), RateLimitWorkload::new);
     }
 
     private void use(boolean isUsed, Function<SwarmRun, Workload> workload) {

@@ -58,8 +58,8 @@ class SwarmTest {
 
     @Test
     void aPartitionThatThePlanOmitsBreaksThePromisesOfEachFeature() {
-        SwarmRun run =
-                new SwarmRun(plan(1, 2, TOPICS, MAPS, REQUESTS, JOBS, LEASES).fault(PAUSE, 40_000, 0, 0));
+        SwarmRun run = new SwarmRun(plan(1, 2, TOPICS, MAPS, REQUESTS, JOBS, LEASES, Feature.RATE_LIMITS)
+                .fault(PAUSE, 40_000, 0, 0));
         run.cluster.play(
                 new FaultSchedule().at(Duration.ofSeconds(5), faults -> faults.partition(Set.of(0), Set.of(1))));
 
@@ -71,7 +71,8 @@ class SwarmTest {
                         "replicas converge",
                         "request succeeds promptly",
                         "an accepted job is done or a dead letter",
-                        "a lease has one holder");
+                        "a lease has one holder",
+                        RateLimitWorkload.PROMISE);
     }
 
     @Test

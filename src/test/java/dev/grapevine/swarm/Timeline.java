@@ -135,6 +135,10 @@ final class Timeline {
                         && outage.affects.test(one.host, other.host));
     }
 
+    boolean hadNetworkFault(long from, long to) {
+        return during(from, to).anyMatch(outage -> outage.separates() && outage.kind != Fault.Kind.PAUSE);
+    }
+
     private Stream<Outage> during(long from, long to) {
         return outages.stream().filter(outage -> outage.overlaps(from, to));
     }

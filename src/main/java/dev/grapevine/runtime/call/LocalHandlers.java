@@ -30,6 +30,7 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
 import reactor.util.context.ContextView;
 
 /** The responders and workers of a node, and their running invocations. Thread-safe. */
@@ -52,6 +53,7 @@ public final class LocalHandlers {
     /** Also holds the handlers that are draining. */
     private final Map<Long, Registration> registrations = new ConcurrentHashMap<>();
 
+    private final Set<CallName> nonBlocking = ConcurrentHashMap.newKeySet();
     private final Map<Long, Invocation> invocations = new ConcurrentHashMap<>();
 
     /** The last invocation that began before the stop did. */
@@ -71,6 +73,11 @@ public final class LocalHandlers {
     @FunctionalInterface
     interface CallHandler {
         @Nullable Publisher<?> apply(CallEvent.Execute execute, BooleanSupplier isCancelled);
+    }
+
+    /** Spares the future handler of an internal service the hand-off to a thread. It must never block. */
+    public void runOnEventLoop(String service) {
+        nonBlocking.add(new CallName(false, service));
     }
 
     boolean isEmpty() {
@@ -137,7 +144,8 @@ public final class LocalHandlers {
      */
     void execute(CallEvent.Execute execute, boolean isOwnJob) {
         Registration registration = Objects.requireNonNull(registrations.get(execute.handler()));
-        Invocation invocation = new Invocation(context, registration, execute, threads instanceof UserThreads);
+        boolean ownsThread = threads instanceof UserThreads && !registration.usesEventLoop;
+        Invocation invocation = new Invocation(context, registration, execute, ownsThread);
         invocations.put(execute.execution(), invocation);
         if (!lifecycle.hasReached(Phase.DRAINING)) {
             lastBeforeStop = execute.execution();
@@ -232,8 +240,9 @@ public final class LocalHandlers {
 
         private final int concurrency;
         private final long id = gateway.nextId();
-        private final TaskDispatcher dispatcher = new TaskDispatcher(threads, MAX_THREADS);
-        private final Runnable flush = dispatcher::flush;
+        private final boolean usesEventLoop;
+        private final TaskDispatcher dispatcher;
+        private final Runnable flush;
         private final Runnable flushLater = this::flushAfterTurn;
 
         /** Kept from the dispatcher, whose running threads would take them before the turn's frames have left. */
@@ -251,6 +260,11 @@ public final class LocalHandlers {
             this.handler = handler;
             this.encoder = encoder;
             this.spans = spans;
+            this.usesEventLoop = nonBlocking.contains(name);
+            this.dispatcher = usesEventLoop
+                    ? new TaskDispatcher(Schedulers.immediate(), 1)
+                    : new TaskDispatcher(threads, MAX_THREADS);
+            this.flush = dispatcher::flush;
         }
 
         /** Yields twice: to the pending turn, and to the socket writes which that schedules. */

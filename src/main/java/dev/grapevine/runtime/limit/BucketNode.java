@@ -3,7 +3,8 @@ package dev.grapevine.runtime.limit;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.request.RequestService;
-import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
@@ -15,7 +16,12 @@ public interface BucketNode {
     /** Returns the monotonic clock, in nanoseconds. */
     long now();
 
-    <Q> RequestService<Q, byte[]> service(String name, Codec<Q> requests);
+    long wallMillis();
+
+    int maxPayloadBytes();
+
+    /** @param usesEventLoop whether the service's handler runs there, and so never blocks */
+    <Q> RequestService<Q, byte[]> service(String name, Codec<Q> requests, boolean usesEventLoop);
 
     /** Completes after the initial sync. */
     Mono<Void> synced();
@@ -23,7 +29,8 @@ public interface BucketNode {
     /** Returns whether the node has peers, or is about to look for them. */
     boolean expectsPeers();
 
-    Mono<Void> delay(Duration duration);
+    /** Runs a task on the event loop. Returns null if the node is not bound yet, or has stopped. */
+    @Nullable Disposable schedule(Runnable task, long delayNanos);
 
     /** Returns the threads on which callers continue. */
     Scheduler threads();

@@ -8,36 +8,64 @@ import dev.grapevine.observe.GrapevineObserver;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Mono;
 
 /** Opens the rate limiters and bucket stores of a node, which share one table. Thread-safe. */
 public final class BucketRuntime {
 
+    private static final Logger log = LoggerFactory.getLogger(BucketRuntime.class);
+
     private final BucketNode node;
     private final GrapevineObserver observer;
-    private final BucketTable table;
+    private final BucketScheduler scheduler;
+    private final PermitQueue queue;
     private final Map<String, BucketRouter> stores = new LinkedHashMap<>();
+
+    /** Guards the fields below. */
+    private final Lock lock = new ReentrantLock();
+
+    private final BucketTable table;
+    private boolean hasEvicted;
 
     public BucketRuntime(BucketNode node, long maxBytes, GrapevineObserver observer) {
         this.node = node;
         this.observer = observer;
-        this.table = new BucketTable(maxBytes, observer::bucketEvicted);
+        this.scheduler = new BucketScheduler(node);
+        this.queue = new PermitQueue(scheduler);
+        this.table =
+                new BucketTable(maxBytes, new BucketClock(node.id(), node.wallMillis(), node.now()), this::evicted);
     }
 
-    /** All limiters share a store, so a member holds buckets also for limits that it does not know. */
+    private void evicted() {
+        observer.bucketEvicted();
+        if (!hasEvicted) {
+            hasEvicted = true;
+            log.warn(
+                    "The buckets of rate limits exceed rateLimitMemory (grapevine.rate-limits.memory), so some keys may"
+                            + " be granted their limit again. The meter grapevine.limits.evictions counts further evictions");
+        }
+    }
+
     public RateLimiter limiter(String name, RateLimit limit) {
-        return new TokenBucketLimiter(open("grapevine.limits", TokenBucketLimiter::apply), name, limit, observer);
+        return new BucketLimiter(open(LimitAlgorithm.of(limit).type()), queue, name, limit, observer);
     }
 
     public BucketStore store(String name, BucketStore.Operation operation) {
         Arguments.between(1, name.length(), 100, "The length of a bucket store's name");
-        return open("grapevine.limits." + name, operation);
+        return open(new BucketType("grapevine.limits." + name, operation, false));
     }
 
-    private synchronized BucketStore open(String service, BucketStore.Operation operation) {
-        return stores.computeIfAbsent(
-                service, any -> new BucketRouter(node, table, node.service(service, BucketMessage.CODEC), operation));
+    private synchronized BucketStore open(BucketType type) {
+        return stores.computeIfAbsent(type.name(), first -> {
+            BucketRouter router = new BucketRouter(node, scheduler, type, table, lock);
+            router.start();
+            return router;
+        });
     }
 
     public synchronized boolean isUsed() {
@@ -49,9 +77,22 @@ public final class BucketRuntime {
         return each(BucketRouter::announced);
     }
 
-    /** Completes when the other members have this one's buckets. */
-    public Mono<Void> handOver() {
-        return each(BucketRouter::leave).subscribeOn(node.threads());
+    /** Hands over for at most the given time, and emits the number of buckets whose last writes no other member has. */
+    public Mono<Long> handOver(long nanos) {
+        return each(BucketRouter::leave)
+                .subscribeOn(node.threads())
+                .or(scheduler.delay(nanos))
+                .onErrorComplete()
+                .then(Mono.fromSupplier(() -> opened().stream()
+                                .mapToLong(BucketRouter::unsentBuckets)
+                                .sum())
+                        .subscribeOn(node.threads()));
+    }
+
+    /** Ends the calls that wait. The node's calls must have been closed. */
+    public void close() {
+        opened().forEach(BucketRouter::refresh);
+        scheduler.close();
     }
 
     private Mono<Void> each(Function<BucketRouter, Mono<Void>> step) {

@@ -1,42 +1,43 @@
 package dev.grapevine.runtime.limit;
 
-import dev.grapevine.bytes.Bytes;
 import dev.grapevine.limit.BucketStore;
-import dev.grapevine.runtime.limit.BucketMessage.Item;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
-import java.util.function.BiPredicate;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The buckets of all stores on one member, in a segmented LRU cache. Buckets that have refused a command have four
- * fifths of the memory to themselves, so that a flood of new keys does not free a limited client. Not thread-safe.
+ * The buckets of all stores on one member, its own and its copies, in a segmented LRU cache. Full buckets are dropped
+ * first. Buckets that have refused a command have four fifths of the memory to themselves, so that a flood of new keys
+ * does not free a limited client. Not thread-safe.
  */
 final class BucketTable {
 
     /** The heap that a bucket takes besides its state. */
     static final int OVERHEAD = 128;
 
-    /** About 73 years, which can be added to the clock. */
-    private static final long FOREVER = Long.MAX_VALUE / 4;
-
-    @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Entry(String store, byte[] state, long expiresAt, boolean wasRefused) {}
+    private static final byte[] NO_STATE = {};
 
     private final long maxBytes;
     private final Runnable onEviction;
-    private final Map<UUID, Entry> refused = new LinkedHashMap<>();
-    private final Map<UUID, Entry> others = new LinkedHashMap<>();
+    private final BucketClock clock;
+
+    /** The buckets that are full, and kept only to beat the copies from before their reset. */
+    private final Map<BucketKey, StoredBucket> reset = new LinkedHashMap<>();
+
+    private final Map<BucketKey, StoredBucket> refused = new LinkedHashMap<>();
+    private final Map<BucketKey, StoredBucket> others = new LinkedHashMap<>();
+
+    /** All buckets, by {@link StoredBucket#keptUntil}. The JDK's priority queue cannot replace an element in less than O(n). */
+    private final List<StoredBucket> heap = new ArrayList<>();
+
     private long bytes;
     private long refusedBytes;
-    private long writesUntilSweep;
 
-    BucketTable(long maxBytes, Runnable onEviction) {
+    BucketTable(long maxBytes, BucketClock clock, Runnable onEviction) {
         this.maxBytes = maxBytes;
+        this.clock = clock;
         this.onEviction = onEviction;
     }
 
@@ -44,100 +45,193 @@ final class BucketTable {
         return bytes;
     }
 
-    boolean contains(UUID key, long now) {
-        return find(key, now) != null;
+    int size() {
+        return heap.size();
     }
 
-    byte[] apply(String store, BucketStore.Operation operation, Item command, long now) {
-        Entry before = find(command.key(), now);
-        var bucket = new BucketStore.Bucket() {
-            @Nullable Entry entry = before == null ? null : new Entry(store, before.state, before.expiresAt, true);
-
-            @Override
-            public byte @Nullable [] state() {
-                return entry == null ? null : entry.state;
-            }
-
-            @Override
-            public long nanosToLive() {
-                return entry == null ? 0 : entry.expiresAt - now;
-            }
-
-            @Override
-            public void set(byte[] state, long nanosToLive) {
-                long expiresAt = now + Math.min(nanosToLive, FOREVER);
-                entry = nanosToLive <= 0
-                        ? null
-                        : new Entry(store, state, expiresAt, before != null && before.wasRefused);
-            }
-        };
-        byte[] reply = operation.apply(bucket, command.data().toArray());
-        put(command.key(), bucket.entry, now);
-        return reply;
+    @Nullable StoredBucket get(BucketKey key, long now) {
+        StoredBucket bucket = others.get(key);
+        bucket = bucket != null ? bucket : refused.getOrDefault(key, reset.get(key));
+        return bucket == null || bucket.keptUntil() - now <= 0 ? null : bucket;
     }
 
-    /** Keeps the bucket that expires later, which has fewer permits. */
-    void merge(String store, Item item, long now) {
-        Entry own = find(item.key(), now);
-        if (own == null || own.expiresAt - now < item.nanosToLive()) {
-            put(item.key(), new Entry(store, item.data().toArray(), now + item.nanosToLive(), item.wasRefused()), now);
+    /** Returns the buckets of a store, with the refused ones first. */
+    List<StoredBucket> all(BucketType type, long now) {
+        List<StoredBucket> all = new ArrayList<>();
+        for (Map<BucketKey, StoredBucket> segment : List.of(refused, reset, others)) {
+            for (StoredBucket bucket : segment.values()) {
+                if (bucket.type.name().equals(type.name()) && bucket.keptUntil() - now > 0) {
+                    all.add(bucket);
+                }
+            }
+        }
+        return all;
+    }
+
+    /** One command's access to its bucket. */
+    final class Update implements BucketStore.Bucket {
+
+        private final StoredBucket before;
+        private final long now;
+        private StoredBucket after;
+        private boolean isFirstRefusal;
+
+        private Update(StoredBucket before, long now) {
+            this.before = before;
+            this.after = before;
+            this.now = now;
+        }
+
+        @Override
+        public byte @Nullable [] state() {
+            return nanosToLive() == 0 ? null : after.state;
+        }
+
+        @Override
+        public long nanosToLive() {
+            return after.nanosToLive(now);
+        }
+
+        @Override
+        public void set(byte[] state, long nanosToLive) {
+            after = before.next(nanosToLive > 0 ? state : NO_STATE, nanosToLive, clock.next(now), now);
+        }
+
+        /** Stores the result. A bucket that is left unchanged has refused the command. */
+        void commit() {
+            if (after.stamp != before.stamp) {
+                put(after, now);
+            } else if (nanosToLive() > 0) {
+                isFirstRefusal = !before.wasRefused;
+                markRefused(before, now);
+            }
+        }
+
+        /** Returns whether the other copy lacks the result. */
+        boolean hasChanged() {
+            return after.stamp != before.stamp || isFirstRefusal;
+        }
+
+        boolean isReset() {
+            return after.generation != before.generation;
         }
     }
 
-    /** Removes the matching buckets of a store, and returns them with the refused ones first. */
-    List<Item> take(String store, Predicate<UUID> matches, long now) {
-        List<Item> taken = new ArrayList<>();
-        sweep(
-                now,
-                (key, entry) -> entry.store.equals(store)
-                        && matches.test(key)
-                        && taken.add(new Item(key, entry.expiresAt - now, entry.wasRefused, Bytes.wrap(entry.state))));
-        return taken;
+    Update update(BucketKey key, BucketType type, long now) {
+        StoredBucket bucket = get(key, now);
+        return new Update(
+                bucket != null ? bucket : new StoredBucket(key, type, NO_STATE, now, now, clock.next(now), 0), now);
     }
 
-    private @Nullable Entry find(UUID key, long now) {
-        Entry entry = others.getOrDefault(key, refused.get(key));
-        return entry == null || entry.expiresAt - now <= 0 ? null : entry;
-    }
-
-    private void put(UUID key, @Nullable Entry entry, long now) {
-        count(refused.remove(key), -1);
-        count(others.remove(key), -1);
-        if (entry != null) {
-            (entry.wasRefused ? refused : others).put(key, entry);
-            count(entry, 1);
+    /** Keeps the better of two copies, and returns whether that is a write which this member lacked. */
+    boolean merge(StoredBucket copy, long now) {
+        clock.observe(copy.stamp);
+        StoredBucket own = get(copy, now);
+        boolean isSameWrite = own != null && own.stamp == copy.stamp && own.stamp != 0;
+        if (own == null || copy.supersedes(own, now)) {
+            copy.wasRefused |= own != null && isSameWrite && own.wasRefused;
+            copy.isMoving = own != null && own.isMoving;
+            put(copy, now);
+            return !isSameWrite;
+        } else if (isSameWrite && copy.wasRefused) {
+            markRefused(own, now);
         }
-        if (--writesUntilSweep < 0) {
-            sweep(now, (anyKey, anyEntry) -> false);
+        return false;
+    }
+
+    private void markRefused(StoredBucket bucket, long now) {
+        unlink(bucket);
+        bucket.wasRefused = true;
+        link(bucket, now);
+    }
+
+    private void put(StoredBucket bucket, long now) {
+        StoredBucket old = unlink(bucket);
+        link(bucket, now);
+        if (old == null) {
+            heap.add(bucket);
+        }
+        sift(bucket, old == null ? heap.size() - 1 : old.heapIndex);
+        // Two for each write keep up with the expiries, and no write pays for an idle hour.
+        for (int dropped = 0; dropped < 2 && hasExpired(now); dropped++) {
+            remove(heap.get(0));
         }
         while (bytes > maxBytes) {
-            Map<UUID, Entry> segment = others.isEmpty() || refusedBytes > maxBytes / 5 * 4 ? refused : others;
-            UUID eldest = segment.keySet().iterator().next();
-            if (contains(eldest, now)) {
-                onEviction.run();
+            remove(hasExpired(now) ? heap.get(0) : victim(now));
+        }
+    }
+
+    private boolean hasExpired(long now) {
+        return !heap.isEmpty() && heap.get(0).keptUntil() - now <= 0;
+    }
+
+    private StoredBucket victim(long now) {
+        Map<BucketKey, StoredBucket> live = others.isEmpty() || refusedBytes > maxBytes / 5 * 4 ? refused : others;
+        StoredBucket eldest =
+                (reset.isEmpty() ? live : reset).values().iterator().next();
+        if (eldest.nanosToLive(now) > 0) {
+            onEviction.run();
+        }
+        return eldest;
+    }
+
+    void remove(BucketKey key) {
+        StoredBucket bucket = unlink(key);
+        if (bucket != null) {
+            StoredBucket last = heap.remove(heap.size() - 1);
+            if (bucket.heapIndex < heap.size()) {
+                sift(last, bucket.heapIndex);
             }
-            count(segment.remove(eldest), -1);
         }
     }
 
-    /** Removes the expired and the matching buckets. The next sweep is due when writes have paid for its cost. */
-    private void sweep(long now, BiPredicate<UUID, Entry> matches) {
-        for (Map<UUID, Entry> segment : List.of(refused, others)) {
-            segment.entrySet().removeIf(next -> {
-                boolean isRemoved =
-                        next.getValue().expiresAt - now <= 0 || matches.test(next.getKey(), next.getValue());
-                count(isRemoved ? next.getValue() : null, -1);
-                return isRemoved;
-            });
-        }
-        writesUntilSweep = 1_024L + (refused.size() + others.size()) / 2;
+    private void link(StoredBucket bucket, long now) {
+        (bucket.nanosToLive(now) == 0 ? reset : bucket.wasRefused ? refused : others).put(bucket, bucket);
+        count(bucket, 1);
     }
 
-    private void count(@Nullable Entry entry, int sign) {
-        if (entry != null) {
-            long size = sign * (OVERHEAD + (long) entry.state.length);
-            bytes += size;
-            refusedBytes += entry.wasRefused ? size : 0;
+    private @Nullable StoredBucket unlink(BucketKey key) {
+        StoredBucket bucket = others.remove(key);
+        bucket = bucket != null ? bucket : refused.remove(key);
+        bucket = bucket != null ? bucket : reset.remove(key);
+        if (bucket != null) {
+            count(bucket, -1);
         }
+        return bucket;
+    }
+
+    private void count(StoredBucket bucket, int sign) {
+        long size = sign * (OVERHEAD + (long) bucket.state.length);
+        bytes += size;
+        refusedBytes += bucket.wasRefused ? size : 0;
+    }
+
+    /** Fills a vacant position of the heap with a bucket, which moves up or down from there. */
+    private void sift(StoredBucket bucket, int vacant) {
+        int at = vacant;
+        while (at > 0 && isEarlier(bucket, heap.get((at - 1) / 2))) {
+            at = place(heap.get((at - 1) / 2), at);
+        }
+        for (int child = 2 * at + 1; child < heap.size(); child = 2 * at + 1) {
+            boolean isRight = child + 1 < heap.size() && isEarlier(heap.get(child + 1), heap.get(child));
+            StoredBucket earliest = heap.get(isRight ? child + 1 : child);
+            if (!isEarlier(earliest, bucket)) {
+                break;
+            }
+            at = place(earliest, at);
+        }
+        place(bucket, at);
+    }
+
+    /** Returns the position that the bucket has left. */
+    private int place(StoredBucket bucket, int index) {
+        int left = bucket.heapIndex;
+        bucket.heapIndex = index;
+        heap.set(index, bucket);
+        return left;
+    }
+
+    private static boolean isEarlier(StoredBucket one, StoredBucket other) {
+        return one.keptUntil() - other.keptUntil() < 0;
     }
 }

@@ -6,10 +6,14 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.request.RequestService;
 import dev.grapevine.runtime.limit.BucketNode;
-import java.time.Duration;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
@@ -28,7 +32,20 @@ public record BucketNodeAdapter(NodeComponents node, Mono<Void> synced) implemen
     }
 
     @Override
-    public <Q> RequestService<Q, byte[]> service(String name, Codec<Q> requests) {
+    public long wallMillis() {
+        return node.config().environment().wallMillis().getAsLong();
+    }
+
+    @Override
+    public int maxPayloadBytes() {
+        return node.config().settings().dissemination().maxPayloadBytes();
+    }
+
+    @Override
+    public <Q> RequestService<Q, byte[]> service(String name, Codec<Q> requests, boolean usesEventLoop) {
+        if (usesEventLoop) {
+            node.calls().handlers().runOnEventLoop(name);
+        }
         return node.calls().service(name, requests, Codecs.byteArray(), GrapevineTracing.NONE);
     }
 
@@ -44,9 +61,18 @@ public record BucketNodeAdapter(NodeComponents node, Mono<Void> synced) implemen
     }
 
     @Override
-    public Mono<Void> delay(Duration duration) {
-        return node.status()
-                .onEventLoop(bound -> Mono.delay(duration, bound.scheduler()).then());
+    public @Nullable Disposable schedule(Runnable task, long delayNanos) {
+        BoundResources bound = node.status().bound();
+        if (bound == null || node.status().lifecycle().hasReached(Phase.STOPPED)) {
+            return null;
+        }
+        try {
+            return delayNanos == 0
+                    ? bound.scheduler().schedule(task)
+                    : bound.scheduler().schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+        } catch (RejectedExecutionException stopped) {
+            return null;
+        }
     }
 
     @Override

@@ -163,11 +163,12 @@ public final class NodeShutdown {
         origin = now() - Math.min(spent, timeouts.at(latest));
     }
 
-    /** Precedes the leave, which moves their keys. Most of the time is kept for the state. */
+    /** Precedes the leave, which moves their keys. Half of the time is kept for running work. */
     private Mono<Void> handOverBuckets() {
         return buckets.isUsed()
-                ? buckets.handOver()
-                        .take(until(Cutoff.WORK).dividedBy(8), eventLoop())
+                ? buckets.handOver(until(Cutoff.WORK).toNanos() / 2)
+                        .doOnNext(unsent -> summary.lost(unsent, "buckets of rate limits"))
+                        .then()
                         .publishOn(eventLoop())
                 : Mono.empty();
     }
@@ -301,6 +302,7 @@ public final class NodeShutdown {
         logged("end the leases", leases::stop);
         logged("end pending calls", node.ingress()::close);
         logged("end requests and jobs", calls::close);
+        logged("end rate limits", buckets::close);
         logged("complete the streams", node.views()::complete);
     }
 

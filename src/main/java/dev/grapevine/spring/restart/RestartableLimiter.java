@@ -1,6 +1,7 @@
 package dev.grapevine.spring.restart;
 
 import dev.grapevine.limit.RateLimiter;
+import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 import reactor.core.publisher.Mono;
 
@@ -16,6 +17,21 @@ record RestartableLimiter(NodeScoped<RateLimiter> limiter) implements RateLimite
     @Override
     public Mono<Verdict> tryAcquire(String key, long permits) {
         return limiter.get().tryAcquire(key, permits);
+    }
+
+    @Override
+    public Mono<Verdict> peek(String key) {
+        return limiter.get().peek(key);
+    }
+
+    @Override
+    public Mono<Void> acquire(String key) {
+        return limiter.get().acquire(key);
+    }
+
+    @Override
+    public Mono<Void> acquire(String key, Duration maxWait) {
+        return limiter.get().acquire(key, maxWait);
     }
 
     @Override

@@ -1,0 +1,48 @@
+package dev.grapevine.runtime.limit;
+
+import dev.grapevine.internal.Hashes;
+import dev.grapevine.membership.MemberId;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import org.jspecify.annotations.Nullable;
+
+/** The hash of a store's name and a key. A {@link StoredBucket} is its own key, which saves an object for each. */
+sealed class BucketKey permits StoredBucket {
+
+    final long high;
+    final long low;
+
+    BucketKey(long high, long low) {
+        this.high = high;
+        this.low = low;
+    }
+
+    /** Clients choose the keys, so they must not be able to find collisions. */
+    static BucketKey of(String store, String key) {
+        try {
+            byte[] text = (store + '\0' + key).getBytes(StandardCharsets.UTF_8);
+            ByteBuffer hash =
+                    ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(text));
+            return new BucketKey(hash.getLong(), hash.getLong());
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("Every JDK has SHA-256", e);
+        }
+    }
+
+    /** Returns a member's rank for this key, by rendezvous hashing. All releases must compute the same. */
+    final long rank(MemberId member) {
+        return Hashes.mix64(Hashes.mix64(high ^ member.high()) ^ member.low());
+    }
+
+    @Override
+    public final boolean equals(@Nullable Object other) {
+        return other instanceof BucketKey key && high == key.high && low == key.low;
+    }
+
+    @Override
+    public final int hashCode() {
+        return Long.hashCode(low);
+    }
+}

@@ -1,0 +1,93 @@
+package dev.grapevine.runtime.limit;
+
+import dev.grapevine.internal.Arguments;
+import dev.grapevine.internal.Durations;
+import dev.grapevine.limit.BucketStore;
+import dev.grapevine.limit.RateLimit;
+import dev.grapevine.limit.RateLimitExceededException;
+import dev.grapevine.limit.RateLimiter;
+import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.runtime.limit.LimitAlgorithm.Usage;
+import java.time.Duration;
+import java.util.Objects;
+import reactor.core.publisher.Mono;
+
+/** A rate limiter as commands of a {@link LimitAlgorithm}. */
+final class BucketLimiter implements RateLimiter {
+
+    private static final Duration DEFAULT_WAIT = Duration.ofMinutes(1);
+
+    /** Added to a bucket's capacity, it stays far below {@link StoredBucket#FOREVER}. */
+    private static final long MAX_WAIT_NANOS = Duration.ofDays(3_650).toNanos();
+
+    private final BucketStore store;
+    private final PermitQueue queue;
+    private final GrapevineObserver observer;
+    private final String name;
+    private final RateLimit limit;
+    private final LimitAlgorithm algorithm;
+    private final String prefix;
+
+    BucketLimiter(BucketStore store, PermitQueue queue, String name, RateLimit limit, GrapevineObserver observer) {
+        this.store = store;
+        this.queue = queue;
+        this.observer = observer;
+        this.name = name;
+        this.limit = limit;
+        this.algorithm = LimitAlgorithm.of(limit);
+        this.prefix = algorithm.prefix() + "/" + name.length() + "/" + name;
+    }
+
+    @Override
+    public Mono<Verdict> tryAcquire(String key, long permits) {
+        Arguments.between(1, permits, limit.burst(), "permits");
+        return take(key, permits, 0).map(usage -> verdict(usage.isGranted(), usage, permits));
+    }
+
+    @Override
+    public Mono<Verdict> peek(String key) {
+        return execute(key, algorithm.take(1, LimitAlgorithm.PEEK))
+                .map(usage -> verdict(algorithm.untilFree(usage, 1) == 0, usage, 1));
+    }
+
+    private Verdict verdict(boolean isGranted, Usage usage, long permits) {
+        return new Verdict(
+                isGranted, algorithm.remaining(usage), Duration.ofNanos(algorithm.untilFree(usage, permits)));
+    }
+
+    @Override
+    public Mono<Void> acquire(String key) {
+        return acquire(key, limit.period().compareTo(DEFAULT_WAIT) > 0 ? limit.period() : DEFAULT_WAIT);
+    }
+
+    @Override
+    public Mono<Void> acquire(String key, Duration maxWait) {
+        Arguments.check(!maxWait.isNegative(), "maxWait must not be negative", maxWait);
+        Mono<PermitQueue.Reservation> reservation = take(key, 1, Durations.toNanos(maxWait, MAX_WAIT_NANOS))
+                .map(usage -> {
+                    if (!usage.isGranted()) {
+                        throw new RateLimitExceededException(
+                                name, Duration.ofNanos(algorithm.untilFree(usage, 1)), maxWait);
+                    }
+                    return new PermitQueue.Reservation(
+                            algorithm.untilFree(usage, 0),
+                            elapsed -> execute(key, algorithm.giveBack(usage.nanosToLive() - elapsed)));
+                });
+        return queue.await(algorithm.type().name() + "/" + prefix + key, reservation);
+    }
+
+    @Override
+    public Mono<Void> reset(String key) {
+        return execute(key, algorithm.take(0, 0)).then();
+    }
+
+    private Mono<Usage> take(String key, long permits, long maxWait) {
+        return execute(key, algorithm.take(permits, maxWait))
+                .doOnNext(usage -> observer.permitsRequested(name, usage.isGranted()));
+    }
+
+    private Mono<Usage> execute(String key, byte[] command) {
+        return store.execute(prefix + Objects.requireNonNull(key, "key"), command)
+                .map(Usage::of);
+    }
+}
