@@ -14,8 +14,9 @@ import org.jspecify.annotations.NullMarked;
  * per second on one hot key, and how many of 600 simultaneous calls pass a limit of 100 per hour.
  *
  * <p>Run: {@code mvn -Pbench,peers -Dbench.main=dev.grapevine.bench.RateLimitBenchmark}. The default arguments are
- * {@code --warmups 14 --rounds 5 --millis 600 --callers 16}, where the callers are each process's calls in flight. For a
- * smoke run, use {@code --warmups 0 --rounds 1 --millis 200}.
+ * {@code --warmups 40 --rounds 5 --millis 600 --callers 16}, where the callers are each process's calls in flight. For a
+ * smoke run, use {@code --warmups 0 --rounds 1 --millis 200}. On two cores, the JIT compiler takes most of the CPU in the
+ * first 25 rounds.
  *
  * <p>With Grapevine, a third of the keys are local, so p67 is about the median of the remote calls. One process owns the
  * hot key and calls without the network. The share of the other two is therefore shown, and also their throughput while
@@ -48,7 +49,7 @@ public final class RateLimitBenchmark {
             for (Kind kind : Kind.values()) {
                 turns.start(kind, RateLimitHost.class);
             }
-            turns.run(14, 5, (hosts, round) -> measure(hosts, round, arguments));
+            turns.run(40, 5, (hosts, round) -> measure(hosts, round, arguments));
             turns.printTable();
             turns.printRatio(MEDIAN, Kind.GRAPEVINE, Kind.BUCKET4J_ON_REDIS, "below 1");
             turns.printRatio(REMOTE, Kind.GRAPEVINE, Kind.BUCKET4J_ON_REDIS_WITH_BATCHING, "above 1");

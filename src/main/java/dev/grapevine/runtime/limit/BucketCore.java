@@ -67,6 +67,9 @@ final class BucketCore {
     private static final int MAX_FETCHES = 3;
     private static final int MAX_COMMANDS = 256;
 
+    /** Behind so many requests, commands wait for the next reply or tick, and then share one. */
+    private static final int MAX_RUNS = 2;
+
     /** What the shell is to do. */
     static final class Output {
         final List<Exchange> sends = new ArrayList<>();
@@ -124,7 +127,11 @@ final class BucketCore {
         return now - paused;
     }
 
+    /** Ends a step, with the requests that are due. */
     Output takeOutput() {
+        if (hasUnsent) {
+            flush(false);
+        }
         Output taken = output;
         output = new Output();
         return taken;
@@ -133,11 +140,6 @@ final class BucketCore {
     /** Returns when {@link #tick} is due. */
     long tickAt() {
         return tickAt;
-    }
-
-    /** Returns whether {@link #flush} is due. Commands that arrive until then share a request. */
-    boolean hasUnsent() {
-        return hasUnsent;
     }
 
     boolean knows(List<Member> members) {
@@ -365,6 +367,7 @@ final class BucketCore {
     /** Handles the reply to commands. */
     void decided(Exchange exchange, byte[] replies) {
         if (close(exchange)) {
+            hasUnsent |= !exchange.peer.commands.isEmpty();
             int length = replies.length / exchange.commands.size();
             for (int i = 0; i < exchange.commands.size(); i++) {
                 reply(exchange.commands.get(i), Arrays.copyOfRange(replies, i * length, (i + 1) * length));
@@ -492,22 +495,21 @@ final class BucketCore {
             planTick(peer);
         }
         releaseHeld();
-        flush();
+        flush(true);
     }
 
-    /** Sends what is due. It runs no operation. */
-    void flush() {
+    private void flush(boolean isTick) {
         hasUnsent = false;
         for (BucketPeer peer : peers.values()) {
             if (!peer.isSilent) {
-                flush(peer);
+                flush(peer, isTick);
             } else if (peer.open.isEmpty() && !isLeaving && isDue(peer.askAt)) {
                 ask(peer, MERGE);
             }
         }
     }
 
-    private void flush(BucketPeer peer) {
+    private void flush(BucketPeer peer, boolean isTick) {
         if (peer.release != Release.UNKNOWN && peer.sending.isEmpty() && isDue(peer.copyAt)) {
             List<Item> copies = replicator.nextBatch(peer, now);
             if (!copies.isEmpty()) {
@@ -517,8 +519,10 @@ final class BucketCore {
         }
         // 0.7.0 fetches nothing, so the buckets must arrive first.
         boolean isCurrent = peer.release == Release.CURRENT;
-        if (isCurrent || !peer.isOwed()) {
-            send(peer, RUN, peer.commands, isCurrent ? maxCommands : 1);
+        int batchSize = isCurrent ? maxCommands : 1;
+        if ((isCurrent || !peer.isOwed())
+                && (isTick || peer.commands.size() >= batchSize || peer.openRuns() < MAX_RUNS)) {
+            send(peer, RUN, peer.commands, batchSize);
         }
         send(peer, SYNC, peer.fetches, maxCommands);
         if ((isLeaving ? !peer.knowsOfLeave : !peer.isSynced) && isDue(peer.askAt) && !peer.isAsked()) {

@@ -94,6 +94,14 @@ final class BucketPeer {
         return isSilent ? !open.stream().allMatch(Exchange::isProbe) : !open.isEmpty();
     }
 
+    int openRuns() {
+        int runs = 0;
+        for (Exchange exchange : open) {
+            runs += exchange.message.type() == BucketMessage.RUN ? 1 : 0;
+        }
+        return runs;
+    }
+
     boolean isAsked() {
         return open.stream().anyMatch(exchange -> exchange.message.type() == BucketMessage.SYNC);
     }

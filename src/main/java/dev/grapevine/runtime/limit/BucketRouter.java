@@ -50,7 +50,6 @@ final class BucketRouter implements BucketStore {
     private final BucketCore core;
     private @Nullable Disposable timer;
     private long timerAt;
-    private boolean isFlushPlanned;
 
     BucketRouter(BucketNode node, BucketScheduler scheduler, BucketType type, BucketTable table, Lock lock) {
         this.node = node;
@@ -175,14 +174,8 @@ final class BucketRouter implements BucketStore {
         try {
             core.advance(service.responders(), node.now());
             input.run();
-            if (core.hasUnsent() && !isFlushPlanned) {
-                isFlushPlanned = type.isBuiltIn() && node.schedule(() -> stepFromEventLoop(this::flush), 0) != null;
-                if (!isFlushPlanned) {
-                    core.flush();
-                }
-            }
-            planTick();
             BucketCore.Output output = core.takeOutput();
+            planTick();
             output.sends.forEach(this::send);
             output.cancellations.forEach(exchange -> exchange.cancellation.run());
             output.silent.forEach(member -> log.info(
@@ -196,11 +189,6 @@ final class BucketRouter implements BucketStore {
         } finally {
             lock.unlock();
         }
-    }
-
-    private void flush() {
-        isFlushPlanned = false;
-        core.flush();
     }
 
     private void planTick() {

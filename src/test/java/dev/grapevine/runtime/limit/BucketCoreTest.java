@@ -55,7 +55,6 @@ class BucketCoreTest {
     private void step(Runnable input) {
         core.advance(members, now);
         input.run();
-        core.flush();
         BucketCore.Output output = core.takeOutput();
         sent.addAll(output.sends);
         cancelled.addAll(output.cancellations);
@@ -125,12 +124,20 @@ class BucketCoreTest {
     }
 
     @Test
-    void commandsOfOneStepShareARequest() {
+    void commandsBehindTwoRequestsShareTheNext() {
         sync();
+        take(foreign, 1, 1);
+        Exchange first = expect(RUN, 1);
+        take(foreign, 1, 1);
+        expect(RUN, 1);
 
-        take(foreign, 1, 16);
+        for (int call = 0; call < 14; call++) {
+            take(foreign, 1, 1);
+        }
+        assertThat(sent).isEmpty();
+        step(() -> core.decided(first, new byte[16]));
 
-        expect(RUN, 16);
+        expect(RUN, 14);
     }
 
     @Test
