@@ -334,7 +334,7 @@ final class ArchitectureRules {
                 .callMethodWhere(start)
                 .allowEmptyShould(true)
                 .as(
-                        "pipelines start only where a node, a connection, a lease, a limiter, a simulation, a cache, an adapter or an application starts");
+                        "pipelines start only where a node, a connection, a lease, a simulation, a cache, an adapter or an application starts");
     }
 
     private ArchRule only(String library, String... packages) {

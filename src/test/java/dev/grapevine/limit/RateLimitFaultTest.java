@@ -119,6 +119,17 @@ class RateLimitFaultTest {
     }
 
     @Test
+    void aPauseDuringAnotherMembersStopGrantsNothingAgain() {
+        granted(0, KEYS, PERMITS);
+        cluster.advance(ofSeconds(1));
+
+        cluster.stall(2, ofSeconds(3));
+        cluster.node(1).stop().subscribe();
+
+        assertThat(granted(0, KEYS, 1)).isZero();
+    }
+
+    @Test
     void aBadLinkBetweenTwoMembersGrantsNothingAgain() {
         granted(0, KEYS, PERMITS);
         cluster.advance(ofSeconds(1));
@@ -177,6 +188,20 @@ class RateLimitFaultTest {
         cluster.advance(ofSeconds(5));
         cluster.grow(5);
         cluster.advance(ofSeconds(3));
+
+        assertThat(remaining(2)).containsOnly((long) PERMITS);
+    }
+
+    @Test
+    void aResetOnOneSideOfAPartitionReachesTheOtherWhenItHeals() {
+        granted(0, KEYS, PERMITS);
+        cluster.advance(ofSeconds(1));
+        cluster.partition(Set.of(0, 1), Set.of(2));
+        cluster.advance(ofSeconds(20));
+
+        resetAll(0);
+        cluster.heal();
+        cluster.awaitMembership(ofSeconds(60));
 
         assertThat(remaining(2)).containsOnly((long) PERMITS);
     }

@@ -113,6 +113,7 @@ final class RateLimitWorkload extends Workload {
                 () -> permit + " went to " + first + " and to " + grant,
                 unless("a member failed just after the grant", () -> failedJustAfter(first) || failedJustAfter(grant)),
                 unlessCutOffSince(since),
+                unless("its caller was rejoining", () -> wasRejoining(first) || wasRejoining(grant)),
                 unlessBothCopiesFailedSince(since),
                 unless("its caller was stopping", () -> !first.caller.makesCalls || !grant.caller.makesCalls));
         audit.check(
@@ -125,6 +126,14 @@ final class RateLimitWorkload extends Workload {
     /** The reply of a paused owner can still be on its way, so the failure may precede the end of the call. */
     private boolean failedJustAfter(Grant grant) {
         return downtimes().stream().anyMatch(down -> grant.began <= down.from && down.from <= grant.at + LAG);
+    }
+
+    /** A member that was declared dead in a long pause may need more than a second to link to a peer again. */
+    private static boolean wasRejoining(Grant grant) {
+        return grant.at - grant.began >= 1_000
+                && grant.caller.pauses.entrySet().stream()
+                        .anyMatch(pause -> pause.getValue() - pause.getKey() > 5_000
+                                && Math.abs(grant.began - pause.getValue()) < PROMPT);
     }
 
     private void takeAndReset(Instance caller, SimulationRandom random) {
@@ -155,7 +164,7 @@ final class RateLimitWorkload extends Workload {
                                 verdict.remaining() == PERMITS,
                                 () -> caller + " at " + now() + " saw " + verdict + " after " + reset,
                                 unless(
-                                        "a copy was cut off, then or now",
+                                        "a network fault, then or now",
                                         () -> timeline.hadNetworkFault(reset.call.began, reset.call.at)
                                                 || timeline.hadNetworkFault(now(), now())),
                                 unlessBothCopiesFailedSince(reset.call.began),
@@ -164,7 +173,7 @@ final class RateLimitWorkload extends Workload {
 
     private Waiver unlessCutOffSince(long since) {
         return unless(
-                "a network fault, or a pause that ended a membership",
+                "a network fault",
                 () -> timeline.hadNetworkFault(since, now())
                         || (run.hasPartialViews() && !timeline.isConnectedSince(since)));
     }

@@ -78,7 +78,7 @@ final class BucketCore {
         final List<Member> silent = new ArrayList<>();
     }
 
-    /** A reply that waits for a peer to confirm a reset, or without a key, all that it is owed. */
+    /** A reply that waits for a peer to confirm a reset, or without a key, for a hand-over. */
     private record HeldReply(
             Command command,
             byte[] reply,
@@ -200,10 +200,11 @@ final class BucketCore {
         peers.values().stream().filter(peer -> peer.isSilent).forEach(peer -> exclude(peer, Exchange::isProbe, false));
     }
 
-    /** Returns whether every peer that answers knows of the leave, and has what it is owed. */
+    /** Returns whether every peer that answers has confirmed the leave, and has what it is owed. */
     boolean isHandedOver() {
         return isLeaving
-                && peers.values().stream().allMatch(peer -> peer.isSilent || (peer.knowsOfLeave && !peer.isOwed()));
+                && peers.values().stream()
+                        .allMatch(peer -> peer.isSilent || (peer.hasConfirmedLeave && !peer.isOwed()));
     }
 
     /** Returns how many buckets have writes that their holders lack. */
@@ -255,10 +256,7 @@ final class BucketCore {
             return false;
         }
         for (BucketPeer peer : peers.values()) {
-            // 0.7.0 deletes what it hands over, so it has no later copy.
-            if (!peer.isSynced
-                    && !isExcluded(peer, command)
-                    && (peer.release != Release.PREVIOUS || table.get(command.item.key(), now) == null)) {
+            if (mayHaveLaterCopy(peer, command.item.key()) && !isExcluded(peer, command)) {
                 peer.fetches.add(command);
                 command.awaited++;
                 hasUnsent = true;
@@ -267,6 +265,12 @@ final class BucketCore {
         command.fetches++;
         command.fetchedIn = epoch;
         return command.awaited > 0;
+    }
+
+    /** 0.7.0 deletes what it hands over. A leaver still has the buckets whose other holder is silent. */
+    private boolean mayHaveLaterCopy(BucketPeer peer, BucketKey key) {
+        return (!peer.isSynced || peer.isLeaving)
+                && ((!peer.isSynced && peer.release != Release.PREVIOUS) || table.get(key, now) == null);
     }
 
     private void fetched(Command command) {
@@ -335,11 +339,18 @@ final class BucketCore {
         Command whole = call.command(new Item(new BucketKey(0, 0), Bytes.EMPTY), 0);
         List<Item> copies = request.type() == SYNC ? replicator.find(items, now) : List.of();
         byte[] reply = BucketMessage.CODEC.encode(message(MERGE, peer, copies)).toArray();
-        if (request.type() == SYNC && request.isOfPreviousRelease() && peer != null && peer.isOwed()) {
+        if (request.type() == SYNC && items.isEmpty() && peer != null && awaitsHandOver(peer)) {
             held.add(new HeldReply(whole, reply, peer, null, clock()));
         } else {
             reply(whole, reply);
         }
+    }
+
+    /** A leaver stays until its buckets have two copies again, and 0.7.0 creates none until it has its own. */
+    private boolean awaitsHandOver(BucketPeer peer) {
+        return peer.isLeaving
+                ? peers.values().stream().anyMatch(other -> !other.isSilent && other.isOwed())
+                : peer.release == Release.PREVIOUS && peer.isOwed();
     }
 
     /** Learns what every message says about its sender. */
@@ -381,10 +392,11 @@ final class BucketCore {
             return;
         }
         BucketPeer peer = exchange.peer;
-        peer.knowsOfLeave |= exchange.message.excluded().contains(self);
         heard(peer, reply);
         boolean hasSameView = reply.isOfPreviousRelease() || reply.view() == replicator.view();
         if (exchange.message.type() == SYNC) {
+            peer.hasConfirmedLeave |=
+                    exchange.isProbe() && exchange.message.excluded().contains(self);
             replicator.merge(reply.items(), peer, false, now);
             peer.isSynced |= hasSameView && reply.isComplete() && exchange.epoch == epoch;
             exchange.commands.forEach(this::fetched);
@@ -473,7 +485,7 @@ final class BucketCore {
         held.removeIf(reply -> {
             boolean isDone = reply.peer.isSilent
                     || (reply.key == null
-                            ? !reply.peer.isOwed()
+                            ? !awaitsHandOver(reply.peer)
                             : !reply.peer.lacks(reply.key) || isDue(reply.since + RESET_WAIT));
             if (isDone) {
                 reply(reply.command, reply.reply);
@@ -525,7 +537,7 @@ final class BucketCore {
             send(peer, RUN, peer.commands, batchSize);
         }
         send(peer, SYNC, peer.fetches, maxCommands);
-        if ((isLeaving ? !peer.knowsOfLeave : !peer.isSynced) && isDue(peer.askAt) && !peer.isAsked()) {
+        if ((isLeaving ? !peer.hasConfirmedLeave : !peer.isSynced) && isDue(peer.askAt) && !peer.isAsked()) {
             ask(peer, SYNC);
         } else if (!peer.open.isEmpty() && isDue(peer.waitingSince + PROBE_AFTER) && isDue(peer.askAt)) {
             ask(peer, MERGE); // it may be waiting for a third member

@@ -66,7 +66,7 @@ final class BucketPeer {
     Release release = Release.UNKNOWN;
     boolean isSendingOwed;
     boolean isLeaving;
-    boolean knowsOfLeave;
+    boolean hasConfirmedLeave;
     boolean isSilent;
 
     /** Whether it has confirmed that this member has all of its writes to the keys that this member owns. */

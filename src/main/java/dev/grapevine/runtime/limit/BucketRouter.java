@@ -127,10 +127,12 @@ final class BucketRouter implements BucketStore {
             BucketCall call = new BucketCall(replies, message.excluded(), false, ended -> end(ended, sink));
             sink.onCancel(() -> call.isCancelled = true);
             Runnable input = () -> core.receive(request.sender(), message, call);
-            if (type.isBuiltIn()) {
-                stepFromEventLoop(input);
-            } else {
+            if (!type.isBuiltIn()) {
                 step(input);
+            } else if (message.excluded().contains(request.sender().id())) {
+                scheduler.threads.execute(() -> step(input)); // a leave scans the table
+            } else {
+                stepFromEventLoop(input);
             }
         });
     }
