@@ -36,7 +36,7 @@ public interface RateLimiter {
      * @param key the key, of any length
      * @param permits 1 to the limit's burst
      * @return a {@code Mono} that makes an attempt for each subscription. It does not fail if members do: it waits a
-     *     second for each of at most two, and then decides locally
+     *     second for each of at most two that do not answer, and then decides locally
      * @throws IllegalArgumentException if the permits are out of range
      */
     Mono<Verdict> tryAcquire(String key, long permits);
@@ -64,8 +64,9 @@ public interface RateLimiter {
 
     /**
      * Reserves the next permit, and waits until it is free. The callers of all members are served in the order of their
-     * reservations. If one cancels, this member's later callers move up. The spare permit is returned, unless another
-     * member has reserved a later one.
+     * reservations. If one cancels, this member's later callers move up. The spare permit is returned, or if another
+     * member has reserved a later one, kept for this member's next caller. Callers whose permits are free together, as in
+     * a window or after a pause of this member, continue concurrently.
      *
      * @param key the key, of any length
      * @param maxWait the bound of the wait for the permit, which is known when it is reserved

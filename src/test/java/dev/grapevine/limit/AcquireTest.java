@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
@@ -109,6 +110,19 @@ class AcquireTest {
         cluster.advance(ofSeconds(10));
 
         assertThat(served).containsExactly(Map.entry(0, 0L), Map.entry(2, 2L), Map.entry(3, 3L));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void callersThatTimeOutOnAllMembersWasteNoPermits(boolean isWindow) {
+        openOnePerSecond(isWindow);
+
+        for (int caller = 0; caller < 120; caller++) {
+            cluster.scheduler().schedule(acquire(caller, caller % 3)::dispose, 2, TimeUnit.SECONDS);
+            cluster.advance(ofMillis(490));
+        }
+
+        assertThat(served.values()).doesNotHaveDuplicates().hasSizeBetween(59, 61);
     }
 
     @Test

@@ -93,6 +93,25 @@ class RateLimitFaultTest {
     }
 
     @Test
+    void aMemberThatWasDeclaredDeadGrantsNothingWhileItRejoins() {
+        granted(0, KEYS, PERMITS);
+        cluster.faults().latency(ofMillis(20), ofMillis(10)); // as slow as the answers of a starved JVM
+        cluster.advance(ofSeconds(1));
+        cluster.stall(2, ofSeconds(10));
+        cluster.advance(ofSeconds(10));
+        assertThat(cluster.node(0).members()).hasSize(2);
+
+        Long granted = cluster.await(
+                Flux.interval(ofMillis(10), cluster.scheduler(2))
+                        .take(100)
+                        .flatMap(tick -> attempts(2, KEYS, 1))
+                        .reduce(Long::sum),
+                ofSeconds(5));
+
+        assertThat(granted).isZero();
+    }
+
+    @Test
     void aCallThatTimedOutIsNotChargedAgainWhenItsOwnerWakes() {
         cluster.stall(2, ofSeconds(2));
 

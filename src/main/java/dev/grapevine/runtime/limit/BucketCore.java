@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  *   <li><b>An owner decides on the latest copy.</b> After a change of members, a peer's silence, or its own pause, it
  *       trusts no peer to be in sync. It fetches each command's bucket from a peer until that one, with the same view,
  *       owes it nothing. A peer that has answered a fetch knows the owner, and so has stopped deciding.
+ *   <li><b>A leaver stays</b> until the others have restored the second copies, and answers fetches until then.
  * </ol>
  *
  * <p><b>Silence</b> is a second without any reply, so a member that waits for another or works through a backlog is not
@@ -100,6 +101,7 @@ final class BucketCore {
 
     private Output output = new Output();
     private List<Member> responders = List.of();
+    private List<Member> members = List.of();
     private boolean isLeaving;
     private boolean hasUnsent;
 
@@ -142,36 +144,46 @@ final class BucketCore {
         return tickAt;
     }
 
-    boolean knows(List<Member> members) {
-        return members.equals(responders);
+    boolean knows(List<Member> serving, List<Member> present) {
+        return serving.equals(responders) && present.equals(members);
     }
 
-    /** Sets the time, and the members that serve the store. */
-    void advance(List<Member> members, long time) {
+    /** Sets the time, the members that serve the store, and all members. */
+    void advance(List<Member> serving, List<Member> present, long time) {
         paused += Math.max(0, Math.min(time - tickAt, time - now));
         now = time;
         if (now - tickAt > IDLE_TICK) {
             tickAt = now;
             resync();
         }
-        if (!knows(members)) {
-            responders = members;
-            Map<MemberId, Member> current = new LinkedHashMap<>();
-            members.forEach(member -> current.put(member.id(), member)); // the latest epoch is last
-            List<BucketPeer> gone = peers.values().stream()
-                    .filter(peer -> !current.containsKey(peer.id)
-                            || !current.get(peer.id).origin().equals(peer.member.origin()))
-                    .toList();
-            gone.forEach(peer -> peers.remove(peer.id));
-            current.remove(self);
-            current.forEach((id, member) -> peers.computeIfAbsent(id, first -> new BucketPeer(member, clock())));
-            updateView();
-            for (BucketPeer peer : gone) {
-                peer.isLeaving = true;
-                departed.add(peer);
-                exclude(peer, exchange -> exchange.message.type() != RUN, false);
-            }
+        if (!knows(serving, present)) {
+            responders = serving;
+            members = present;
+            updatePeers();
         }
+    }
+
+    /** A peer stays while it is a member. Its offer lapses for a moment if it had declared this member dead. */
+    private void updatePeers() {
+        Map<MemberId, Member> current = new LinkedHashMap<>();
+        members.stream().filter(member -> peerOf(member) != null).forEach(member -> current.put(member.id(), member));
+        responders.forEach(member -> current.put(member.id(), member)); // the latest epoch is last
+        current.remove(self);
+        List<BucketPeer> gone = new ArrayList<>(peers.values());
+        gone.removeIf(peer -> current.containsKey(peer.id) && peerOf(current.get(peer.id)) != null);
+        gone.forEach(peer -> peers.remove(peer.id));
+        current.forEach((id, member) -> peers.computeIfAbsent(id, first -> new BucketPeer(member, clock())));
+        updateView();
+        for (BucketPeer peer : gone) {
+            peer.isLeaving = true;
+            departed.add(peer);
+            exclude(peer, exchange -> exchange.isLost || exchange.message.type() != RUN, false);
+        }
+    }
+
+    private @Nullable BucketPeer peerOf(Member member) {
+        BucketPeer peer = peers.get(member.id());
+        return peer != null && peer.member.origin().equals(member.origin()) ? peer : null;
     }
 
     private void updateView() {
@@ -269,8 +281,10 @@ final class BucketCore {
 
     /** 0.7.0 deletes what it hands over. A leaver still has the buckets whose other holder is silent. */
     private boolean mayHaveLaterCopy(BucketPeer peer, BucketKey key) {
-        return (!peer.isSynced || peer.isLeaving)
-                && ((!peer.isSynced && peer.release != Release.PREVIOUS) || table.get(key, now) == null);
+        if (!peer.isSynced && peer.release != Release.PREVIOUS) {
+            return true;
+        }
+        return (!peer.isSynced || peer.isLeaving) && table.get(key, now) == null;
     }
 
     private void fetched(Command command) {
@@ -293,8 +307,7 @@ final class BucketCore {
         update.commit();
         BucketPeer holder = update.hasChanged() ? replicator.wrote(key, now) : null;
         if (holder != null && !holder.isSilent) {
-            holder.copyAt = update.isReset() ? clock() : holder.copyAt;
-            hasUnsent |= holder.sending.isEmpty() && isDue(holder.copyAt);
+            hasUnsent |= holder.sending.isEmpty() && (update.isReset() || isDue(holder.copyAt));
             planTick(holder);
             if (update.isReset()) {
                 held.add(new HeldReply(command, reply, holder, key, clock()));
@@ -317,8 +330,7 @@ final class BucketCore {
 
     /** Handles a peer's request. */
     void receive(Member sender, BucketMessage request, BucketCall call) {
-        BucketPeer known = peers.get(sender.id());
-        BucketPeer peer = known != null && known.member.origin().equals(sender.origin()) ? known : null;
+        BucketPeer peer = peerOf(sender);
         if (peer != null) {
             if (request.type() == SYNC) {
                 answered(peer); // it decides as soon as it has the reply
@@ -402,7 +414,6 @@ final class BucketCore {
             exchange.commands.forEach(this::fetched);
         } else if (exchange.hasCopies()) {
             replicator.confirmed(peer, hasSameView, now);
-            releaseHeld();
         }
         hasUnsent = true;
     }
@@ -419,9 +430,10 @@ final class BucketCore {
         return wasOpen;
     }
 
-    /** Handles a request whose member is gone or out of reach. */
+    /** Handles a request that has not reached its member, or has lost its reply. Only silence excludes one that stays. */
     void lost(Exchange exchange) {
-        if (exchange.peer.open.contains(exchange)) {
+        exchange.isLost = true;
+        if (exchange.peer.isLeaving && exchange.peer.open.contains(exchange)) {
             exclude(exchange.peer, exchange::equals, false);
         }
     }
@@ -478,7 +490,10 @@ final class BucketCore {
             route(command);
         }
         fetches.forEach(this::fetched);
-        releaseHeld();
+    }
+
+    private boolean awaitsReset(BucketPeer peer) {
+        return !held.isEmpty() && held.stream().anyMatch(reply -> reply.key != null && reply.peer.equals(peer));
     }
 
     private void releaseHeld() {
@@ -489,8 +504,6 @@ final class BucketCore {
                             : !reply.peer.lacks(reply.key) || isDue(reply.since + RESET_WAIT));
             if (isDone) {
                 reply(reply.command, reply.reply);
-            } else if (reply.key != null) {
-                reply.peer.copyAt = clock();
             }
             return isDone;
         });
@@ -504,9 +517,14 @@ final class BucketCore {
             if (peer.isAwaited() && isDue(peer.waitingSince + TIMEOUT)) {
                 exclude(peer, any -> true, true);
             }
+            for (Exchange exchange : peer.open) {
+                if (exchange.isLost) {
+                    exchange.isLost = false;
+                    output.sends.add(exchange);
+                }
+            }
             planTick(peer);
         }
-        releaseHeld();
         flush(true);
     }
 
@@ -519,10 +537,11 @@ final class BucketCore {
                 ask(peer, MERGE);
             }
         }
+        releaseHeld();
     }
 
     private void flush(BucketPeer peer, boolean isTick) {
-        if (peer.release != Release.UNKNOWN && peer.sending.isEmpty() && isDue(peer.copyAt)) {
+        if (peer.release != Release.UNKNOWN && peer.sending.isEmpty() && (isDue(peer.copyAt) || awaitsReset(peer))) {
             List<Item> copies = replicator.nextBatch(peer, now);
             if (!copies.isEmpty()) {
                 peer.copyAt = clock() + (peer.isOwed() ? 0 : COPY_INTERVAL);

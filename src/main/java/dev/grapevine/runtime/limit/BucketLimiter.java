@@ -62,18 +62,18 @@ final class BucketLimiter implements RateLimiter {
 
     @Override
     public Mono<Void> acquire(String key, Duration maxWait) {
-        Arguments.check(!maxWait.isNegative(), "maxWait must not be negative", maxWait);
-        Mono<PermitQueue.Reservation> reservation = take(key, 1, Durations.toNanos(maxWait, MAX_WAIT_NANOS))
-                .map(usage -> {
-                    if (!usage.isGranted()) {
-                        throw new RateLimitExceededException(
-                                name, Duration.ofNanos(algorithm.untilFree(usage, 1)), maxWait);
-                    }
-                    return new PermitQueue.Reservation(
-                            algorithm.untilFree(usage, 0),
-                            elapsed -> execute(key, algorithm.giveBack(usage.nanosToLive() - elapsed)));
-                });
-        return queue.await(algorithm.type().name() + "/" + prefix + key, reservation);
+        Arguments.check(
+                !Objects.requireNonNull(maxWait, "maxWait").isNegative(), "maxWait must not be negative", maxWait);
+        long bound = Durations.toNanos(maxWait, MAX_WAIT_NANOS);
+        Mono<PermitQueue.Reservation> reservation = take(key, 1, bound).map(usage -> {
+            if (!usage.isGranted()) {
+                throw new RateLimitExceededException(name, Duration.ofNanos(algorithm.untilFree(usage, 1)), maxWait);
+            }
+            return new PermitQueue.Reservation(algorithm.untilFree(usage, 0), elapsed -> execute(
+                            key, algorithm.giveBack(usage.nanosToLive() - elapsed))
+                    .map(Usage::isGranted));
+        });
+        return queue.await(algorithm.type().name() + "/" + prefix + key, bound, reservation);
     }
 
     @Override

@@ -1,8 +1,10 @@
 package dev.grapevine.runtime.limit;
 
 import dev.grapevine.codec.Codec;
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.request.RequestService;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
@@ -22,6 +24,8 @@ public interface BucketNode {
 
     /** @param usesEventLoop whether the service's handler runs there, and so never blocks */
     <Q> RequestService<Q, byte[]> service(String name, Codec<Q> requests, boolean usesEventLoop);
+
+    List<Member> members();
 
     /** Completes after the initial sync. */
     Mono<Void> synced();

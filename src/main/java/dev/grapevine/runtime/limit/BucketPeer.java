@@ -26,6 +26,9 @@ final class BucketPeer {
         final List<Command> commands;
         final long epoch;
 
+        /** Whether it has failed, and is sent again at the next tick. */
+        boolean isLost;
+
         /** Set by the shell. */
         Runnable cancellation = () -> {};
 

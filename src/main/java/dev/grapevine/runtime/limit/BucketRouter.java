@@ -43,6 +43,7 @@ final class BucketRouter implements BucketStore {
     private final Mono<Void> opened;
     private final Sinks.Empty<Void> handedOver = Sinks.empty();
     private volatile boolean isOpen;
+    private volatile boolean isClosed;
 
     /** Guards the fields below. */
     private final Lock lock;
@@ -74,8 +75,13 @@ final class BucketRouter implements BucketStore {
         announced.doOnSuccess(done -> refresh()).subscribe();
     }
 
-    /** Takes note of the responders, whose loss at a stop ends all commands here. */
-    void refresh() {
+    /** Decides all open and later commands here. */
+    void close() {
+        isClosed = true;
+        refresh();
+    }
+
+    private void refresh() {
         scheduler.threads.execute(() -> step(core::tick));
     }
 
@@ -153,7 +159,7 @@ final class BucketRouter implements BucketStore {
     /** The event loop neither waits for an application's operation, nor scans the table for a new responder. */
     private void stepFromEventLoop(Runnable input) {
         if (type.isBuiltIn() && tryLock()) {
-            if (core.knows(service.responders())) {
+            if (core.knows(service.responders(), node.members())) {
                 finish(stepAndUnlock(input), null);
                 return;
             }
@@ -174,7 +180,7 @@ final class BucketRouter implements BucketStore {
     /** Sends under the lock, which keeps the requests in order. Returns the calls that have ended. */
     private List<BucketCall> stepAndUnlock(Runnable input) {
         try {
-            core.advance(service.responders(), node.now());
+            core.advance(service.responders(), isClosed ? List.of() : node.members(), node.now());
             input.run();
             BucketCore.Output output = core.takeOutput();
             planTick();

@@ -91,7 +91,7 @@ public final class BucketRuntime {
 
     /** Ends the calls that wait. The node's calls must have been closed. */
     public void close() {
-        opened().forEach(BucketRouter::refresh);
+        opened().forEach(BucketRouter::close);
         scheduler.close();
     }
 

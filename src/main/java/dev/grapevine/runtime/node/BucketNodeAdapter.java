@@ -2,6 +2,7 @@ package dev.grapevine.runtime.node;
 
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.observe.NodeState;
@@ -9,6 +10,7 @@ import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.request.RequestService;
 import dev.grapevine.runtime.limit.BucketNode;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
@@ -50,6 +52,11 @@ public record BucketNodeAdapter(NodeComponents node, Mono<Void> synced) implemen
     }
 
     @Override
+    public List<Member> members() {
+        return node.views().members().members();
+    }
+
+    @Override
     public boolean expectsPeers() {
         boolean isJoining = node.status().state() == NodeState.BOUND
                 || node.views()
@@ -57,7 +64,7 @@ public record BucketNodeAdapter(NodeComponents node, Mono<Void> synced) implemen
                         .find()
                         .filter(JoinState.JOINING::equals)
                         .isPresent();
-        return isJoining || node.views().members().members().size() > 1;
+        return isJoining || members().size() > 1;
     }
 
     @Override

@@ -35,6 +35,7 @@ class BucketCoreTest {
 
     private final List<Exchange> sent = new ArrayList<>();
     private final List<Exchange> cancelled = new ArrayList<>();
+    private List<Member> responders = members;
     private int ended;
     private long now;
 
@@ -53,7 +54,7 @@ class BucketCoreTest {
     }
 
     private void step(Runnable input) {
-        core.advance(members, now);
+        core.advance(responders, members, now);
         input.run();
         BucketCore.Output output = core.takeOutput();
         sent.addAll(output.sends);
@@ -168,6 +169,20 @@ class BucketCoreTest {
 
         assertThat(ended).isEqualTo(1);
         assertThat(cancelled).contains(run);
+    }
+
+    @Test
+    void aMemberWhoseOfferLapsesIsAskedAgain() {
+        sync();
+        responders = members.subList(0, 1);
+        take(foreign, 1, 1);
+        Exchange run = expect(RUN, 1);
+
+        step(() -> core.lost(run));
+        pass(50);
+
+        assertThat(ended).isZero();
+        assertThat(sent).containsExactly(run);
     }
 
     @Test
