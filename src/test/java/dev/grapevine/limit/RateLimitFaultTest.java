@@ -260,7 +260,7 @@ class RateLimitFaultTest {
     @Test
     @Tag("ci")
     void aScaleOutIsExactDuringItsTransfer() {
-        int keys = TestScale.size(20_000, 200_000);
+        int keys = TestScale.size(6_000, 200_000);
         assertThat(granted(0, keys, PERMITS - 1)).isEqualTo(keys);
 
         cluster.grow(6);

@@ -82,7 +82,7 @@ final class BucketCore {
     /** A reply that waits for a peer to confirm a reset, or without a key, for a hand-over. */
     private record HeldReply(
             Command command,
-            byte[] reply,
+            Bytes reply,
             BucketPeer peer,
             @Nullable BucketKey key,
             long since) {}
@@ -310,7 +310,7 @@ final class BucketCore {
             hasUnsent |= holder.sending.isEmpty() && (update.isReset() || isDue(holder.copyAt));
             planTick(holder);
             if (update.isReset()) {
-                held.add(new HeldReply(command, reply, holder, key, clock()));
+                held.add(new HeldReply(command, Bytes.wrap(reply), holder, key, clock()));
                 return;
             }
         }
@@ -350,11 +350,11 @@ final class BucketCore {
         }
         Command whole = call.command(new Item(new BucketKey(0, 0), Bytes.EMPTY), 0);
         List<Item> copies = request.type() == SYNC ? replicator.find(items, now) : List.of();
-        byte[] reply = BucketMessage.CODEC.encode(message(MERGE, peer, copies)).toArray();
+        Bytes reply = BucketMessage.CODEC.encode(message(MERGE, peer, copies));
         if (request.type() == SYNC && items.isEmpty() && peer != null && awaitsHandOver(peer)) {
             held.add(new HeldReply(whole, reply, peer, null, clock()));
         } else {
-            reply(whole, reply);
+            reply(whole, reply.toArray());
         }
     }
 
@@ -503,7 +503,7 @@ final class BucketCore {
                             ? !awaitsHandOver(reply.peer)
                             : !reply.peer.lacks(reply.key) || isDue(reply.since + RESET_WAIT));
             if (isDone) {
-                reply(reply.command, reply.reply);
+                reply(reply.command, reply.reply.toArray());
             }
             return isDone;
         });
