@@ -72,10 +72,10 @@ class RateLimiterTest {
 
     @Test
     void aWindowOpensWithItsFirstCallAndRefillsAllAtOnce() {
-        RateLimiter limiter = open(RateLimit.perWindow(5, ofSeconds(600)));
+        RateLimiter limiter = open(RateLimit.perWindow(5, Duration.ofMinutes(10)));
         cluster.advance(ofSeconds(100));
 
-        assertThat(attempt(limiter, "ann", 3)).isEqualTo(new Verdict(true, 2, ofSeconds(600)));
+        assertThat(attempt(limiter, "ann", 3)).isEqualTo(new Verdict(true, 2, Duration.ofMinutes(10)));
         cluster.advance(ofSeconds(400));
         assertThat(attempt(limiter, "ann", 3)).isEqualTo(new Verdict(false, 2, ofSeconds(200)));
         assertThat(attempt(limiter, "ann", 1)).isEqualTo(new Verdict(true, 1, Duration.ZERO));
@@ -83,7 +83,7 @@ class RateLimiterTest {
         cluster.advance(ofSeconds(199));
         assertThat(attempt(limiter, "ann", 1)).isEqualTo(new Verdict(false, 0, ofSeconds(1)));
         cluster.advance(ofSeconds(1));
-        assertThat(attempt(limiter, "ann", 5)).isEqualTo(new Verdict(true, 0, ofSeconds(600)));
+        assertThat(attempt(limiter, "ann", 5)).isEqualTo(new Verdict(true, 0, Duration.ofMinutes(10)));
         cluster.await(limiter.reset("ann"), ofSeconds(1));
         assertThat(attempt(limiter, "ann", 1)).isEqualTo(new Verdict(true, 4, Duration.ZERO));
     }
