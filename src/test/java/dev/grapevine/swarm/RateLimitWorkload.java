@@ -114,6 +114,7 @@ final class RateLimitWorkload extends Workload {
                 unless("a member failed just after the grant", () -> failedJustAfter(first) || failedJustAfter(grant)),
                 unlessCutOffSince(since),
                 unless("its caller was rejoining", () -> wasRejoining(first) || wasRejoining(grant)),
+                unless("its caller had slept through a start", () -> hadMissedStart(first) || hadMissedStart(grant)),
                 unlessBothCopiesFailedSince(since),
                 unless("its caller was stopping", () -> !first.caller.makesCalls || !grant.caller.makesCalls));
         audit.check(
@@ -134,6 +135,14 @@ final class RateLimitWorkload extends Workload {
                 && grant.caller.pauses.entrySet().stream()
                         .anyMatch(pause -> pause.getValue() - pause.getKey() > 5_000
                                 && Math.abs(grant.began - pause.getValue()) < PROMPT);
+    }
+
+    /** Until it has met the new instance, a member that wakes may decide that one's keys too. */
+    private boolean hadMissedStart(Grant grant) {
+        return grant.caller.pauses.entrySet().stream()
+                .filter(pause -> pause.getValue() <= grant.at && grant.began < pause.getValue() + 1_000)
+                .anyMatch(pause -> timeline.instances.stream()
+                        .anyMatch(other -> pause.getKey() < other.readyAt && other.readyAt <= pause.getValue()));
     }
 
     private void takeAndReset(Instance caller, SimulationRandom random) {

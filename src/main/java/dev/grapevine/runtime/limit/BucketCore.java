@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * silent. The second is counted on a clock that stops while this member's own timer is late. Nobody stands in for a
  * member that it has just heard from, so one bad link does not give a key two owners.
  *
- * <p><b>Partitions.</b> If the two holders cannot reach each other, both decide, and the {@linkplain StoredBucket more used
+ * <p><b>Partitions.</b> If the two holders cannot reach each other or have not met, both decide, and the {@linkplain StoredBucket more used
  * copy} survives. A member that reaches neither starts a full bucket. It keeps that, so this happens once.
  */
 final class BucketCore {
