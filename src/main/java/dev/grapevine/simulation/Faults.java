@@ -31,6 +31,7 @@ public final class Faults {
     private final NodeControl nodes;
     private final List<Partition> partitions = new ArrayList<>();
     private final Map<Integer, FaultLog.Cause> stalls = new TreeMap<>();
+    private final Map<Integer, FaultLog.Cause> starvations = new TreeMap<>();
     private final Map<Integer, FaultLog.Cause> crashes = new TreeMap<>();
     private final Map<Integer, FaultLog.Cause> lossyLinks = new TreeMap<>();
     private FaultLog.@Nullable Cause loss;
@@ -369,6 +370,37 @@ public final class Faults {
     }
 
     /**
+     * Starves a member's process of CPU. Each of its tasks, such as a timer or a received batch, takes the given time,
+     * and the others queue behind it. The more work the member has, the later it answers. A crash ends the fault.
+     *
+     * @param node the member
+     * @param taskTime the time that each task takes, or zero to end the fault
+     * @return this
+     * @throws IllegalArgumentException if the time is negative
+     */
+    public Faults starve(int node, Duration taskTime) {
+        if (taskTime.isNegative()) {
+            throw new IllegalArgumentException("taskTime must not be negative, but was " + taskTime);
+        }
+        HostProcess process = host(node).process();
+        note("let each task of node " + node + " take " + taskTime);
+        endStarvation(node);
+        if (!taskTime.isZero() && !process.isKilled()) {
+            starvations.put(node, log.beginOf(now(), node, MIN_FAULT_DURATION));
+            process.starve(taskTime.toNanos());
+        }
+        return this;
+    }
+
+    private void endStarvation(int node) {
+        FaultLog.Cause cause = starvations.remove(node);
+        if (cause != null) {
+            cause.end(now());
+            host(node).process().starve(0);
+        }
+    }
+
+    /**
      * Kills a member's process as {@code kill -9} does. Its connections break, and connection attempts are refused.
      *
      * @param node the member; ignored if it is not running
@@ -381,6 +413,7 @@ public final class Faults {
             if (stall != null) {
                 stall.end(now());
             }
+            endStarvation(node);
             crashes.put(node, log.beginOf(now(), node, Duration.ZERO));
             nodes.crash(node);
             network.pathsChanged();
@@ -432,7 +465,7 @@ public final class Faults {
     }
 
     /**
-     * Ends all partitions, stalls, loss, duplication, reordering, link and disk faults, and lifts the bandwidth limit.
+     * Ends all partitions, stalls, starvation, loss, duplication, reordering, link and disk faults, and lifts the bandwidth limit.
      * Crashed members are not restarted, and files are not repaired.
      *
      * @return this
@@ -441,6 +474,7 @@ public final class Faults {
         note("heal everything");
         List.copyOf(partitions).forEach(Partition::heal);
         List.copyOf(stalls.keySet()).forEach(this::resume);
+        List.copyOf(starvations.keySet()).forEach(this::endStarvation);
         if (loss != null) {
             loss.end(now());
             loss = null;

@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Scheduler;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The threads of one simulated node, which can be stalled as by {@code SIGSTOP} and killed as by {@code kill -9}.
@@ -17,6 +18,11 @@ public final class SimulatedProcess {
     private final String name;
     private final Deque<SimulationTask> held = new ArrayDeque<>();
     private State state = State.RUNNING;
+
+    /** The time for which each task occupies the process. */
+    private long taskNanos;
+
+    private boolean isBusy;
 
     SimulatedProcess(SimulationScheduler scheduler, String name) {
         this.scheduler = scheduler;
@@ -114,9 +120,28 @@ public final class SimulatedProcess {
     /** Runs, holds or discards a task that has become due. */
     void due(SimulationTask task) {
         switch (state) {
-            case RUNNING -> task.run();
+            case RUNNING -> runOrQueue(task);
             case STALLED -> held.add(task);
             case KILLED -> task.dispose();
+        }
+    }
+
+    private void runOrQueue(SimulationTask task) {
+        if (isBusy) {
+            held.add(task);
+            return;
+        }
+        if (taskNanos > 0 && !task.isDisposed()) {
+            isBusy = true;
+            scheduler.schedule(this::runQueued, taskNanos, TimeUnit.NANOSECONDS);
+        }
+        task.run();
+    }
+
+    private void runQueued() {
+        isBusy = false;
+        while (state == State.RUNNING && !isBusy && !held.isEmpty()) {
+            runOrQueue(held.remove());
         }
     }
 
@@ -141,6 +166,11 @@ public final class SimulatedProcess {
             @Override
             public void resume() {
                 SimulatedProcess.this.resume();
+            }
+
+            @Override
+            public void starve(long nanosPerTask) {
+                taskNanos = nanosPerTask;
             }
 
             @Override

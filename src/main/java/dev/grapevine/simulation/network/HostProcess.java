@@ -15,6 +15,9 @@ public interface HostProcess {
 
     void resume();
 
+    /** Makes each task occupy the process for a time, during which the others queue. */
+    void starve(long nanosPerTask);
+
     void kill();
 
     boolean isStalled();
