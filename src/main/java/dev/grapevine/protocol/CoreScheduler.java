@@ -14,7 +14,8 @@ import java.util.List;
  *
  * <p>All cores depend on the membership. A change of a peer therefore touches all of them, and a tick that the
  * membership needs is a <em>full round</em>, which runs all of them. There is at least one full round per second, for
- * periodic work without a deadline. An idle node does that work when it wakes for its probe.
+ * periodic work without a deadline. An idle node does that work when it wakes for its probe. An overloaded node
+ * leaves more time between full rounds.
  */
 final class CoreScheduler {
     private static final long MAX_ROUND_NANOS = 1_000_000_000;
@@ -30,7 +31,7 @@ final class CoreScheduler {
 
     private long lastRound;
 
-    /** While a node joins, leaves or dials on demand, any core may wait for any other. */
+    /** While a node joins or leaves, any core may wait for any other. */
     private boolean areCoupled = true;
 
     CoreScheduler(Cores cores, long tickNanos, Time start) {
@@ -55,7 +56,10 @@ final class CoreScheduler {
             touchAll();
         }
         if (membership.isTouched()) {
-            settleOverlay(input, now);
+            cores.overlay.settle(now, out);
+        }
+        if (stores.isTouched() && !(input instanceof Input.Received)) {
+            demandLinks(now); // each answer of a large quorum would otherwise visit all links
         }
         if (calls.isTouched()) {
             cores.calls.settle();
@@ -75,10 +79,13 @@ final class CoreScheduler {
         calls.endStep();
     }
 
-    private void settleOverlay(Input input, Time now) {
-        cores.overlay.settle(now, out);
-        if (!(input instanceof Input.Received)) { // each answer of a large quorum would otherwise visit all links
-            cores.overlay.demand(cores.stores.linkDemand().take(), now, out);
+    private void demandLinks(Time now) {
+        int links = cores.stores.linkDemand().take();
+        if (links > 0 && cores.overlay.isPartial()) {
+            membership.touch();
+        }
+        if (membership.isTouched()) {
+            cores.overlay.demand(links, now, out);
         }
     }
 
@@ -88,33 +95,35 @@ final class CoreScheduler {
         cores.health.settle(
                 cores.swim.healthScore(), Math.max(0, cores.peers.present().size() - 1), now, out);
         cores.swim.watchNeighbours(cores.overlay.isPartial());
-        areCoupled = isJoining()
+        areCoupled = cores.readiness.isInInitialSync()
                 || !cores.lifecycle.hasReached(Phase.JOINED)
-                || cores.lifecycle.hasReached(Phase.LEAVING)
-                || cores.overlay.isPartial();
-    }
-
-    private boolean isJoining() {
-        return cores.joins.isHolding() || cores.readiness.isInInitialSync();
+                || cores.lifecycle.hasReached(Phase.LEAVING);
     }
 
     /** See {@link NodeCore#planTick}. */
     long planTick(Time now) {
         long due = Math.min(
-                Math.min(membership.untilTick(now), cores.links.untilTick()),
+                Math.min(untilFullRound(now), cores.links.untilTick()),
                 Math.min(topics.untilTick(now), Math.min(stores.untilTick(now), calls.untilTick(now))));
         long wait = Math.max(tickNanos, due);
         cores.swim.resting(now, wait - tickNanos);
+        cores.overload.planned(wait, now.nanos());
         return wait;
     }
 
+    /** Inputs of any group change the indexes, so they keep their own deadline. */
+    private long untilFullRound(Time now) {
+        return Math.min(membership.untilTick(now), cores.indexes.untilTick(cores.overlay.isPartial(), now));
+    }
+
     private long untilRound(Time now) {
-        if (isJoining() || cores.departure.isInProgress()) {
-            return 0;
-        }
-        return Math.min(
-                Math.min(cores.swim.untilTick(now), cores.overlay.untilTick(now)),
-                Math.min(cores.relays.untilTick(now), lastRound + MAX_ROUND_NANOS - now.nanos()));
+        long due = cores.readiness.isInInitialSync() || cores.departure.isInProgress()
+                ? 0
+                : Math.min(
+                        Math.min(cores.swim.untilTick(now), cores.overlay.untilTick(now)),
+                        Math.min(cores.relays.untilTick(now), cores.joins.untilTick(now.nanos())));
+        long sinceRound = now.nanos() - lastRound;
+        return Math.min(Math.max(due, cores.overload.level() * tickNanos - sinceRound), MAX_ROUND_NANOS - sinceRound);
     }
 
     private long untilStores(Time now) {
@@ -122,7 +131,8 @@ final class CoreScheduler {
     }
 
     void tick(Time now) {
-        boolean isFullRound = areCoupled || membership.untilTick(now) <= 0;
+        cores.overload.ticked(now.nanos());
+        boolean isFullRound = areCoupled || untilFullRound(now) <= 0;
         if (isFullRound) {
             lastRound = now.nanos();
             touchAll();
@@ -153,6 +163,10 @@ final class CoreScheduler {
     }
 
     private void tickMembership(Time now) {
+        if (cores.overload.update(cores.peers.present().size() - 1, now.nanos())) {
+            cores.swim.setOverload(cores.overload.level());
+            cores.links.planAll();
+        }
         cores.swim.tick(now, cores.fromSwim);
         tickLinks();
         if (cores.overlay.isPartial()) {

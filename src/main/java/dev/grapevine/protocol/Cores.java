@@ -5,6 +5,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.calls.CallCore;
 import dev.grapevine.protocol.health.HealthCore;
 import dev.grapevine.protocol.health.LinkMonitor;
+import dev.grapevine.protocol.health.OverloadDetector;
 import dev.grapevine.protocol.membership.SwimCore;
 import dev.grapevine.protocol.overlay.OverlayCore;
 import dev.grapevine.protocol.peer.PeerView;
@@ -47,6 +48,7 @@ final class Cores {
     final CallCore calls;
     final HealthCore health = new HealthCore();
     final PeerMonitor conduct = new PeerMonitor();
+    final OverloadDetector overload;
     final LinkMonitor links;
     final RelayRouter relays;
     final JoinBatch joins;
@@ -63,9 +65,11 @@ final class Cores {
     Cores(Member member, NodeSettings settings, RandomGenerator random, Time start) {
         self = member.origin();
         scheduler = new CoreScheduler(this, settings.tickInterval().toNanos(), start);
+        overload = new OverloadDetector(settings.tickInterval().toNanos(), start.nanos());
         joins = new JoinBatch(settings.joinQuiet());
         step = new StepEffects(joins, conduct, health, this::route, start);
         swim = new SwimCore(member, settings.membership(), joins::isHolding, random, start);
+        swim.setMeshLimit(settings.overlay().maxPeers());
         peerCoordinator = new PeerCoordinator(this);
         peers = peerCoordinator.peers();
         overlay = new OverlayCore(member, cluster, settings.overlay(), random);
@@ -79,6 +83,7 @@ final class Cores {
         receipts = new FinalReceipts(tailLoss, out);
         links = new LinkMonitor(
                 peers,
+                overload,
                 settings.membership().probeTimeout(),
                 settings.tickInterval().toNanos(),
                 start.nanos(),
@@ -100,6 +105,9 @@ final class Cores {
 
     private void emit(Effect effect) {
         if (effect instanceof Effect.LinkDemanded demanded) {
+            if (overlay.isPartial() && !peers.isLinked(demanded.peer())) {
+                scheduler.membership.touch();
+            }
             if (demanded.acceptsRelay()) {
                 overlay.expect(demanded.peer(), step.now());
             }

@@ -169,8 +169,15 @@ final class JoinBatch {
         return !held.isEmpty();
     }
 
+    /** Returns the nanoseconds until the held joins are emitted. */
+    long untilTick(long now) {
+        return held.isEmpty()
+                ? Long.MAX_VALUE
+                : Math.min(lastJoin + window() - now, firstHeld + MOST_QUIETS * quiet - now);
+    }
+
     void tick(long now, Effects out) {
-        if (!held.isEmpty() && (now - lastJoin >= window() || now - firstHeld >= MOST_QUIETS * quiet)) {
+        if (untilTick(now) <= 0) {
             show(out);
         }
     }

@@ -61,6 +61,18 @@ final class MemberIndexes {
         return item.slice(prefix, item.length() - prefix).utf8();
     }
 
+    /** Returns the nanoseconds until the next tick is needed. */
+    long untilTick(boolean isPartial, Time now) {
+        if (!isPartial) {
+            return Long.MAX_VALUE;
+        }
+        boolean isCurrent = responders.isPublished(calls.offers())
+                && subscribers.isPublished(topics.flow().backpressureTerms())
+                && (!calls.isActive() || responders.hasRead(stores.registry().entries(responders.store)))
+                && subscribers.hasRead(stores.registry().entries(subscribers.store));
+        return !isCurrent ? 0 : calls.lacksResponder() ? repairedAt + REPAIR_NANOS - now.nanos() : Long.MAX_VALUE;
+    }
+
     /** Writes the changes of this member's entries, and applies those of all members. */
     void tick(boolean isPartial, BiConsumer<String, List<Input.Write>> writer, Time now, Effects out) {
         responders.publish(isPartial ? calls.offers() : Set.of(), writer);

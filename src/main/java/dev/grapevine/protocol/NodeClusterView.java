@@ -63,6 +63,11 @@ final class NodeClusterView implements ClusterView {
     }
 
     @Override
+    public int overload() {
+        return cores.overload.level();
+    }
+
+    @Override
     public boolean isDoubtful(Origin peer) {
         return cores.links.isDoubtful(peer);
     }

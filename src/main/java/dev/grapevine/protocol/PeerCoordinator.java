@@ -147,6 +147,7 @@ final class PeerCoordinator implements RelayRouter.Listener {
         out.add(change);
         cores.overlay.setStalled(peer, change.isStalled(), now, out);
         cores.relays.linkChanged(change, now);
+        cores.topics.local().linkChanged(now.nanos());
         cores.quorum.confirmations().checkSoon();
         if (!change.isStalled() && peers.isRelayed(peer)) {
             peers.link(peers.member(peer));
@@ -156,6 +157,9 @@ final class PeerCoordinator implements RelayRouter.Listener {
 
     @Override
     public void routeSought(Member member) {
+        if (!cores.overlay.isPartial() && member.origin().epoch() > cores.self.epoch()) { // it dials first
+            cores.overload.slow(member.origin(), cores.step.now().nanos());
+        }
         cores.links.pathChanged(member);
     }
 
@@ -215,6 +219,9 @@ final class PeerCoordinator implements RelayRouter.Listener {
         cores.joins.changed(changed, cores.overlay.sees(origin), now.nanos(), cores.step.shown);
         if (isGone) {
             cores.tailLoss.removed(origin, changed.status(), cores.overlay.isPartial(), now.nanos());
+        }
+        if (changed.status() == MemberStatus.ALIVE && cores.health.isDown(origin)) {
+            cores.overload.slow(origin, now.nanos());
         }
         cores.health.memberChanged(changed.member(), changed.status(), now);
         cores.overlay.memberChanged(changed.member(), changed.status(), now);

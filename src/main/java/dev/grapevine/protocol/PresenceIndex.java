@@ -57,9 +57,13 @@ public final class PresenceIndex<T> {
         this.encoder = encoder;
     }
 
+    boolean isPublished(Set<T> items) {
+        return items.equals(written.keySet());
+    }
+
     /** Writes the changes of this member's items. */
     void publish(Set<T> items, BiConsumer<String, List<Input.Write>> writer) {
-        if (!items.equals(written.keySet())) {
+        if (!isPublished(items)) {
             Map<T, Bytes> next = new LinkedHashMap<>();
             items.forEach(item -> next.put(item, Bytes.EMPTY));
             List<Input.Write> writes = Stream.concat(puts(next), removals(next)).toList();
@@ -140,10 +144,14 @@ public final class PresenceIndex<T> {
         return key.slice(itemOffset, key.length() - itemOffset);
     }
 
-    /** Returns how the entries differ from those of the last call. */
     @SuppressWarnings("ReferenceEquality") // the tree is replaced when it changes
+    boolean hasRead(SortedTree<Siblings> entries) {
+        return entries == known;
+    }
+
+    /** Returns how the entries differ from those of the last call. */
     List<Change> changes(SortedTree<Siblings> entries) {
-        if (entries == known) {
+        if (hasRead(entries)) {
             return List.of();
         }
         List<Change> changes = new ArrayList<>();

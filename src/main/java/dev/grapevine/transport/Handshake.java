@@ -63,6 +63,15 @@ public interface Handshake {
     default void admitted(Bytes extension) {}
 
     /**
+     * Returns how many other members the node knows. In a large cluster, idle links need fewer keep-alives.
+     *
+     * @return the number of other members; 0 by default, which keeps the configured interval
+     */
+    default int otherMembers() {
+        return 0;
+    }
+
+    /**
      * Counts and logs a refused or aborted connection, or input that was skipped.
      *
      * @param reason the reason

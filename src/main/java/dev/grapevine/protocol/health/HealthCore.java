@@ -4,6 +4,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.JoinState;
@@ -81,6 +82,12 @@ public final class HealthCore {
             failed.down = true;
             failed.recordFailure(now.nanos());
         }
+    }
+
+    /** Returns whether this run of a member was last reported as suspected or dead. */
+    public boolean isDown(Origin member) {
+        FlapHistory history = watched.get(member.id());
+        return history != null && history.down && history.member.origin().equals(member);
     }
 
     /**

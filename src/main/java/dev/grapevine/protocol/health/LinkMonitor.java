@@ -11,6 +11,7 @@ import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.MembershipFrame;
 import dev.grapevine.protocol.frame.Relayed;
+import dev.grapevine.protocol.peer.IdleBudget;
 import dev.grapevine.protocol.peer.PeerView;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
@@ -40,7 +41,8 @@ import java.util.function.ToLongFunction;
  *       link is often fast for a moment.
  * </ul>
  *
- * <p>The timeout grows by twice the smallest round trip, but at most by half, because distance is no fault. A link is
+ * <p>The timeout grows by twice the smallest round trip, but at most by half, because distance is no fault. It also
+ * grows, and pings become rarer, while the {@link OverloadDetector} blames this member. A link is
  * also pinged when its peer dials again or sends a relayed heartbeat, since only that peer may have noticed a stall.
  *
  * <p>The monitor owns a {@link PingTracker} and a {@link LagDetector} per peer, and keeps those of up to
@@ -64,6 +66,9 @@ public final class LinkMonitor {
     /** Limits a member with many links to 100 pings per second. */
     private static final long PING_NANOS_PER_LINK = 10_000_000L;
 
+    /** Limits repeated pings, and those of links on probation, to about 170 per second. */
+    private static final long REPEAT_NANOS_PER_LINK = 6_000_000L;
+
     private static final int MAX_REMOVED = 64;
 
     private final Map<Origin, Peer> peers = new LinkedHashMap<>();
@@ -72,6 +77,7 @@ public final class LinkMonitor {
     private final Map<Origin, Peer> removed = new LinkedHashMap<>();
 
     private final PeerView paths;
+    private final OverloadDetector overload;
     private final Consumer<Effect.LinkChanged> listener;
     private final long timeout;
 
@@ -87,9 +93,18 @@ public final class LinkMonitor {
     private long dueAt = Long.MAX_VALUE;
     private boolean isAwaiting;
 
+    /** The links that were late or had an unanswered ping at the last tick. */
+    private int troubled;
+
     public LinkMonitor(
-            PeerView paths, Duration probeTimeout, long tickNanos, long nanos, Consumer<Effect.LinkChanged> listener) {
+            PeerView paths,
+            OverloadDetector overload,
+            Duration probeTimeout,
+            long tickNanos,
+            long nanos,
+            Consumer<Effect.LinkChanged> listener) {
         this.paths = paths;
+        this.overload = overload;
         this.timeout = Math.max(MIN_TIMEOUT_NANOS, probeTimeout.toNanos());
         this.maxGap = PingTracker.RETRY_NANOS + tickNanos;
         this.stepNanos = nanos;
@@ -117,7 +132,7 @@ public final class LinkMonitor {
     private Peer peer(Member member) {
         return peers.computeIfAbsent(member.origin(), origin -> {
             Peer known = removed.remove(origin);
-            return known != null ? known : new Peer(member, new PingTracker(timeout, now));
+            return known != null ? known : new Peer(member, new PingTracker(timeout, overload, now));
         });
     }
 
@@ -151,9 +166,14 @@ public final class LinkMonitor {
                 peer.pings.pinged(ping.sequence(), now);
                 plan(peer);
             }
-        } else if (send.lane() == Lane.BULK || isUserTraffic(send.frame())) {
+        } else if (send.lane() == Lane.BULK ? !isGreeting(send.frame()) : isUserTraffic(send.frame())) {
             check(send.to());
         }
+    }
+
+    /** Every new link carries an inventory. In a large cluster, a ping for each would add a third to a join's frames. */
+    private boolean isGreeting(Frame frame) {
+        return frame instanceof AntiEntropyFrame.Inventory && peers.size() > IdleBudget.SMALL_MESH;
     }
 
     private static boolean isUserTraffic(Frame frame) {
@@ -190,7 +210,9 @@ public final class LinkMonitor {
         peer.pings.heard(now);
         for (int i = 0; i < frames.size(); i++) {
             if (frames.get(i) instanceof MembershipFrame.Ack ack) {
-                peer.pings.answered(ack.sequence(), now);
+                if (peer.pings.answered(ack.sequence(), now)) {
+                    overload.slow(from, stepNanos);
+                }
                 report(peer);
                 planAll();
             }
@@ -233,11 +255,15 @@ public final class LinkMonitor {
         if (!isAwaiting && now < dueAt) {
             return;
         }
+        troubled = 0;
+        for (Peer peer : peers.values()) {
+            troubled += peer.pings.isLate() || peer.pings.isAwaiting() ? 1 : 0;
+        }
         for (Peer peer : peers.values()) {
             if (peer.isLinked()) {
                 peer.pings.tick(now);
                 report(peer);
-                if (peer.pings.untilPing(pingInterval(), now) <= 0) {
+                if (untilPing(peer) <= 0) {
                     ping.accept(peer.member.origin());
                 }
             }
@@ -245,18 +271,20 @@ public final class LinkMonitor {
         planAll();
     }
 
-    private long pingInterval() {
-        return Math.max(PING_NANOS, peers.size() * PING_NANOS_PER_LINK);
+    private long untilPing(Peer peer) {
+        long interval = Math.max(PING_NANOS, (peers.size() * PING_NANOS_PER_LINK) << overload.level());
+        return peer.pings.untilPing(interval, (troubled * REPEAT_NANOS_PER_LINK) << overload.level(), now);
     }
 
-    private void planAll() {
+    /** Recomputes the next tick, which is also needed when the level of overload has changed. */
+    public void planAll() {
         dueAt = Long.MAX_VALUE;
         isAwaiting = false;
         peers.values().forEach(this::plan);
     }
 
     private void plan(Peer peer) {
-        long wait = peer.pings.untilPing(pingInterval(), now);
+        long wait = untilPing(peer);
         if (wait != Long.MAX_VALUE && peer.isLinked()) {
             isAwaiting |= peer.pings.isAwaiting();
             dueAt = Math.min(dueAt, now + (isAwaiting ? Math.min(wait, PingTracker.RETRY_NANOS) : wait));

@@ -30,6 +30,7 @@ final class PingTracker {
     private static final int MAX_DOUBLINGS = 4;
 
     private final long timeout;
+    private final OverloadDetector overload;
 
     /** The sequence number of the oldest unanswered ping. */
     private long awaited = NONE;
@@ -52,8 +53,9 @@ final class PingTracker {
     /** Each replacement that did not help doubles the patience, so that a very thin link keeps its connection. */
     private int replacements;
 
-    PingTracker(long timeout, long now) {
+    PingTracker(long timeout, OverloadDetector overload, long now) {
         this.timeout = timeout;
+        this.overload = overload;
         this.pingedAt = now;
     }
 
@@ -94,9 +96,10 @@ final class PingTracker {
         progressAt = now;
     }
 
-    void answered(long sequence, long now) {
+    /** Returns whether the answer was later than distance explains. */
+    boolean answered(long sequence, long now) {
         if (awaited == NONE || sequence < awaited || sequence > latest) {
-            return;
+            return false;
         }
         // An earlier ping that has no answer by now was dropped, which shows no backlog.
         long waited = now - (sequence == latest ? pingedAt : awaitedSince);
@@ -104,7 +107,7 @@ final class PingTracker {
             roundTrip = waited;
             minRoundTrip = minRoundTrip == NONE ? waited : Math.min(minRoundTrip, waited);
         }
-        boolean isSlow = waited > SLOW_NANOS + distance();
+        boolean isSlow = waited > SLOW_NANOS + allowance();
         slowAnswers = ((slowAnswers << 1) | (isSlow ? 1 : 0)) & RECENT_ANSWERS;
         boolean isLossy = Integer.bitCount(slowAnswers) >= LOSSY_ANSWERS;
         boolean startsProbation = isSlow && (isLate || isLossy);
@@ -118,11 +121,12 @@ final class PingTracker {
         }
         awaited = NONE;
         isStalled = false;
+        return waited > SLOW_NANOS + distance();
     }
 
     void tick(long now) {
         if (awaited != NONE) {
-            long limit = timeout + distance();
+            long limit = timeout + allowance();
             long patience = limit << replacements;
             isLate |= now - awaitedSince >= limit;
             isStalled |= now - Math.max(awaitedSince, heardAt) >= patience
@@ -130,27 +134,39 @@ final class PingTracker {
         }
     }
 
+    /** Returns the delay that is not the link's fault: that of distance, and of an overload. */
+    private long allowance() {
+        return distance() + overload.level() * timeout;
+    }
+
     private long distance() {
         return Math.min(timeout / 2, 2 * Math.max(0, minRoundTrip));
     }
 
-    /** Returns the time until the next ping, given the interval for a healthy link that is in use. */
-    long untilPing(long interval, long now) {
+    /**
+     * Returns the time until the next ping.
+     *
+     * @param interval the interval for a healthy link that is in use
+     * @param minRepeat the shortest interval for a link that is late or has not answered
+     */
+    long untilPing(long interval, long minRepeat, long now) {
         if (awaited != NONE) {
-            return pingedAt + (isLate ? 2 * interval : RETRY_NANOS) - now;
+            return pingedAt + (isLate ? 2 * interval : Math.max(RETRY_NANOS, minRepeat)) - now;
+        } else if (isLate) {
+            return pingedAt + Math.max(interval / 5, minRepeat) - now;
         }
-        return isLate ? pingedAt + interval / 5 - now : isUsed ? pingedAt + interval - now : Long.MAX_VALUE;
+        return isUsed ? pingedAt + interval - now : Long.MAX_VALUE;
     }
 
     /** Returns whether the link answers in time, which it does again well before its probation ends. */
     boolean isPrompt(long now) {
-        boolean isOverdue = awaited != NONE && now - awaitedSince > SLOW_NANOS + distance();
+        boolean isOverdue = awaited != NONE && now - awaitedSince > SLOW_NANOS + allowance();
         return !isLate || (!isOverdue && (slowAnswers & 1) == 0 && Integer.bitCount(slowAnswers) < LOSSY_ANSWERS);
     }
 
     /** Returns whether a recent answer was slow, or the next one will be. */
     boolean wasSlow(long now) {
-        return slowAnswers != 0 || (awaited != NONE && now - awaitedSince > SLOW_NANOS + distance());
+        return slowAnswers != 0 || (awaited != NONE && now - awaitedSince > SLOW_NANOS + allowance());
     }
 
     /** Returns whether the link has been stalled for as long as publishers would wait, or despite a new connection. */

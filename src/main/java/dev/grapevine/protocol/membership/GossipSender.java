@@ -6,6 +6,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.MemberRumor;
 import dev.grapevine.protocol.frame.MembershipFrame;
+import dev.grapevine.protocol.peer.IdleBudget;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Pace;
 import java.util.ArrayList;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>immediately if they are urgent: the source sends them to its linked peers, and each receiver forwards them at
  *       the gossip fanout.
  * </ul>
+ *
+ * <p>In a large full mesh, a join is only piggybacked. The new member dials all others, so the rumor matters only to
+ * those that it cannot reach, and rounds would cost more than the links themselves.
  *
  * <p>A node stops sending a rumor after a fixed number of transmissions (the blind counter of Demers et al., 1987,
  * section 1.4).
@@ -75,6 +79,7 @@ final class GossipSender {
     private boolean suppressed;
     private long nextGossip;
     private long sequence;
+    private int meshLimit;
 
     /** The tuned gossip rate, or null to use the configured one. */
     private @Nullable Pace pace;
@@ -101,6 +106,10 @@ final class GossipSender {
     void start(long now) {
         started = true;
         nextGossip = now + settings.gossipInterval().toNanos();
+    }
+
+    void setMeshLimit(int maxPeers) {
+        meshLimit = maxPeers;
     }
 
     /** Overrides the configured gossip rate. */
@@ -225,6 +234,16 @@ final class GossipSender {
         }
     }
 
+    /** Queues the first rumor of a member in a full mesh. */
+    void spreadJoin(MemberRumor rumor) {
+        int others = table.presentCount() - 1;
+        if (others <= IdleBudget.SMALL_MESH || others > meshLimit) {
+            spread(rumor);
+        } else if (!suppressed) {
+            queue.addPassive(rumor);
+        }
+    }
+
     /** Returns false in a small full mesh, where the source has already reached every member. */
     private boolean needsForwarding() {
         boolean reachedAll = linked.size() <= URGENT_FANOUT && linked.size() >= table.presentCount() - 1;
@@ -313,18 +332,22 @@ final class GossipSender {
         }
     }
 
-    /** Returns whether no rumor is waiting to be sent. */
-    boolean isIdle() {
-        return queue.isEmpty() && urgent.isEmpty() && eager.isEmpty();
+    /** Returns the nanoseconds until a rumor needs a round. */
+    long untilRound(long now) {
+        if (!urgent.isEmpty() || !eager.isEmpty()) {
+            return 0;
+        }
+        return queue.needsRounds() ? nextGossip - now : Long.MAX_VALUE;
     }
 
-    void tick(Step step) {
+    /** Runs a round if it is due. Each level of overload adds an interval before the next. */
+    void tick(int overload, Step step) {
         if (!started || step.now() - nextGossip < 0) {
             return;
         }
         forwarded = false;
         Pace now = pace();
-        if (!queue.isEmpty()) {
+        if (queue.needsRounds()) {
             for (Origin peer : peers.draw(now.fanout(), null)) {
                 List<MemberRumor> rumors = rumorsFor(peer, MembershipFrame.MAX_RUMORS - 1, now.batchBytes());
                 if (!rumors.isEmpty()) {
@@ -332,7 +355,7 @@ final class GossipSender {
                 }
             }
         }
-        nextGossip = now.next(step.now(), spent);
+        nextGossip = now.next(step.now(), spent) + overload * now.interval().toNanos();
         spent = now.owed(spent);
     }
 

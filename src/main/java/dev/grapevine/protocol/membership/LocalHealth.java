@@ -11,6 +11,7 @@ final class LocalHealth {
 
     private final int max;
     private int score;
+    private int overload;
 
     /** Creates a score that ranges from 0 to {@code max}. */
     LocalHealth(int max) {
@@ -29,7 +30,16 @@ final class LocalHealth {
         return score;
     }
 
+    /** Sets the level of overload, which needs no failed probe to rise. */
+    void setOverload(int level) {
+        overload = Math.min(max, level);
+    }
+
+    int overload() {
+        return overload;
+    }
+
     long scale(long nanos) {
-        return nanos * (score + 1);
+        return nanos * (Math.max(score, overload) + 1);
     }
 }

@@ -311,7 +311,7 @@ final class Prober {
     }
 
     private void begin(Origin target, Step step) {
-        if (!started || !table.isPresent(target) || sequenceOf.containsKey(target)) {
+        if (!started || !table.isPresent(target) || sequenceOf.containsKey(target) || isStillDialling(target)) {
             return;
         }
         long sequence = sender.nextSequence();
@@ -326,6 +326,12 @@ final class Prober {
         } else {
             askOthers(sequence, probe, step);
         }
+    }
+
+    /** In an overload, a new member of a full mesh lacks links to the relays too. Those that it has reached probe it. */
+    private boolean isStillDialling(Origin target) {
+        MemberRecord record = table.peek(target);
+        return health.overload() > 0 && !onlyNeighbours && record != null && !record.met && record.suspicion == null;
     }
 
     private void askOthers(long sequence, Probe probe, Step step) {

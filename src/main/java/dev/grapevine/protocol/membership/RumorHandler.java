@@ -113,6 +113,8 @@ final class RumorHandler {
         }
         if (wasRefusing) {
             sender.spreadUrgently(claim); // nodes whose connections were refused wait only briefly
+        } else if (record == null && !prober.watchesNeighbours()) {
+            sender.spreadJoin(claim);
         } else {
             sender.spread(claim);
         }

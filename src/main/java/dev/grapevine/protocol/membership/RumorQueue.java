@@ -23,6 +23,7 @@ final class RumorQueue {
 
     private static final class Waiting {
         final MemberRumor rumor;
+        final boolean isPassive;
         int sent;
 
         @Nullable Waiting before;
@@ -32,8 +33,9 @@ final class RumorQueue {
         /** The next entry in the same hash slot. */
         @Nullable Waiting beside;
 
-        Waiting(MemberRumor rumor, int sent) {
+        Waiting(MemberRumor rumor, boolean isPassive, int sent) {
             this.rumor = rumor;
+            this.isPassive = isPassive;
             this.sent = sent;
         }
     }
@@ -47,6 +49,7 @@ final class RumorQueue {
     private @Nullable Waiting[] slots = new @Nullable Waiting[FIRST_SLOTS];
 
     private int size;
+    private int passive;
 
     RumorQueue(int capacity) {
         this.capacity = capacity;
@@ -54,6 +57,10 @@ final class RumorQueue {
 
     boolean isEmpty() {
         return size == 0;
+    }
+
+    boolean needsRounds() {
+        return size > passive;
     }
 
     int size() {
@@ -66,13 +73,22 @@ final class RumorQueue {
 
     /** Adds a rumor that has already been transmitted {@code sent} times. */
     void add(MemberRumor rumor, int sent) {
+        add(new Waiting(rumor, false, sent));
+    }
+
+    /** Adds a rumor that travels with other frames, but causes no gossip round. */
+    void addPassive(MemberRumor rumor) {
+        add(new Waiting(rumor, true, 0));
+    }
+
+    private void add(Waiting added) {
+        MemberRumor rumor = added.rumor;
         int slot = slotOf(rumor.subject());
         for (Waiting old = slots[slot]; old != null; old = old.beside) {
             if (old.rumor.subject().equals(rumor.subject()) && displaces(rumor, old.rumor)) {
                 remove(old);
             }
         }
-        Waiting added = new Waiting(rumor, sent);
         added.beside = slots[slot];
         slots[slot] = added;
         chain(added);
@@ -173,6 +189,7 @@ final class RumorQueue {
 
     private void chain(Waiting waiting) {
         size++;
+        passive += waiting.isPassive ? 1 : 0;
         waiting.before = null;
         waiting.after = bySent.put(waiting.sent, waiting);
         if (waiting.after != null) {
@@ -182,6 +199,7 @@ final class RumorQueue {
 
     private void unchain(Waiting waiting) {
         size--;
+        passive -= waiting.isPassive ? 1 : 0;
         Waiting before = waiting.before;
         Waiting after = waiting.after;
         if (after != null) {

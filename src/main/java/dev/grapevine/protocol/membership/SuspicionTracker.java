@@ -52,6 +52,7 @@ final class SuspicionTracker {
     private final GossipSender sender;
     private final Prober prober;
     private final ViewUpdater view;
+    private final LocalHealth health;
     private final RandomGenerator random;
     private boolean isCutOff;
 
@@ -63,6 +64,7 @@ final class SuspicionTracker {
             GossipSender sender,
             Prober prober,
             ViewUpdater view,
+            LocalHealth health,
             RandomGenerator random) {
         this.self = self;
         this.settings = settings;
@@ -71,6 +73,7 @@ final class SuspicionTracker {
         this.sender = sender;
         this.prober = prober;
         this.view = view;
+        this.health = health;
         this.random = random;
     }
 
@@ -146,7 +149,7 @@ final class SuspicionTracker {
         }
         if (own) {
             step.note(ProtocolEvent.SUSPICION_RAISED);
-        } else if ((isCurrent || !prober.watchesNeighbours()) && mayConfirm(suspicion)) {
+        } else if ((isCurrent || !prober.watchesNeighbours()) && mayConfirm(record.origin, suspicion)) {
             prober.probeSoon(record.origin, step.now());
         }
         if (own && !table.isPresent(self)) {
@@ -173,13 +176,17 @@ final class SuspicionTracker {
 
     /**
      * Returns whether to probe a member that another node accuses. In a small cluster every node does. In a large one
-     * the probability is chosen so that the missing confirmations arrive promptly at any cluster size.
+     * the probability is chosen so that the missing confirmations arrive promptly at any cluster size. In an overloaded
+     * partial view the member's neighbours confirm, because the relays of any other probe would have to dial it.
      */
-    private boolean mayConfirm(Suspicion suspicion) {
+    private boolean mayConfirm(Origin member, Suspicion suspicion) {
         if (!refinements.contains(Refinement.AGREEMENT) || suspicion.isAccusedBy(self)) {
             return false;
         }
         int wanted = Suspicion.ENOUGH_CONFIRMATIONS + 1 - suspicion.accuserCount();
+        if (health.overload() > 0 && prober.watchesNeighbours()) {
+            return wanted > 0 && sender.isLinked(member);
+        }
         return wanted > 0 && random.nextInt(table.presentCount()) < 2 * wanted;
     }
 
@@ -341,7 +348,8 @@ final class SuspicionTracker {
             return;
         }
         int heard = isIsolated() ? 2 : otherMembers() + 1; // an isolated node cannot receive confirmations
-        boolean over = suspicion.isOver(step.now(), heard, settings);
+        boolean over = suspicion.isOver(step.now(), heard, settings)
+                && suspicion.hasLasted(health.overload() == 0 ? 0 : (health.overload() + 1) * minTimeout(), step.now());
         boolean silent = over && isAgreed(suspicion) && !isDirectlyReachable(record);
         if (silent || isRefused(suspicion, record, step.now())) {
             view.declareDead(record, self, step);

@@ -49,6 +49,7 @@ public final class SwimCore implements MemberView {
 
     private final MembershipSettings settings;
     private final LocalPauseDetector pauseDetector;
+    private final LocalHealth health;
     private final MemberTable table;
     private final GossipSender sender;
     private final Prober prober;
@@ -85,7 +86,7 @@ public final class SwimCore implements MemberView {
             RandomGenerator random,
             Time now) {
         this.settings = settings;
-        LocalHealth health = new LocalHealth(refinements.contains(Refinement.LOCAL_HEALTH) ? LocalHealth.MAX : 0);
+        this.health = new LocalHealth(refinements.contains(Refinement.LOCAL_HEALTH) ? LocalHealth.MAX : 0);
         this.table = new MemberTable(settings.maxMembers());
         this.sender = new GossipSender(self.zone(), settings, refinements, table, random);
         this.pauseDetector = new LocalPauseDetector(settings, now.nanos());
@@ -93,7 +94,7 @@ public final class SwimCore implements MemberView {
         this.relays = new ProbeRelay(settings, refinements, table, sender);
         this.view = new ViewUpdater(settings, table, sender, prober);
         this.suspicions =
-                new SuspicionTracker(self.origin(), settings, refinements, table, sender, prober, view, random);
+                new SuspicionTracker(self.origin(), settings, refinements, table, sender, prober, view, health, random);
         this.self = new LocalMember(self, table, sender, health);
         this.discountsPauses = refinements.contains(Refinement.OWN_PAUSE);
         this.metadata = new MetadataSync(settings, table, sender, view, random);
@@ -247,7 +248,7 @@ public final class SwimCore implements MemberView {
         sync.tick(step);
         view.expireTombstones(step);
         metadata.tick(step);
-        sender.tick(step);
+        sender.tick(health.overload(), step);
         sender.flush(step);
     }
 
@@ -257,8 +258,8 @@ public final class SwimCore implements MemberView {
     }
 
     /**
-     * Returns the maximum delay until the next tick. A tick is due immediately while a suspicion, rumor, transfer or
-     * leave is in progress, or the node receives nothing. Otherwise it is due when a probe starts or advances. Periodic
+     * Returns the maximum delay until the next tick. A tick is due immediately while a suspicion, transfer or leave is
+     * in progress, or the node receives nothing. Otherwise it is due with the next step of a probe or of gossip. Periodic
      * table comparisons and tombstone expiry need no tick of their own.
      *
      * @param now the current time
@@ -269,11 +270,10 @@ public final class SwimCore implements MemberView {
                 && !table.hasSuspects()
                 && !pauseDetector.isDeaf()
                 && relays.isIdle()
-                && sender.isIdle()
                 && sync.isIdle()
                 && metadata.isIdle()
                 && !view.isAnnouncing();
-        return atRest ? prober.untilDue(now.nanos()) : 0;
+        return atRest ? Math.min(prober.untilDue(now.nanos()), sender.untilRound(now.nanos())) : 0;
     }
 
     /**
@@ -297,6 +297,16 @@ public final class SwimCore implements MemberView {
      */
     public void watchNeighbours(boolean only) {
         prober.watchNeighbours(only);
+    }
+
+    /** Sets the most peers in a full mesh. Up to that size, a new member dials all others and needs little gossip. */
+    public void setMeshLimit(int peers) {
+        sender.setMeshLimit(peers);
+    }
+
+    /** Extends probes and suspicions as Lifeguard's score does, by a level of overload from 0 to 8. */
+    public void setOverload(int level) {
+        health.setOverload(level);
     }
 
     /**

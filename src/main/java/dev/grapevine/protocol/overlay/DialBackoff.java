@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.overlay;
 
+import dev.grapevine.protocol.peer.IdleBudget;
 import java.util.random.RandomGenerator;
 
 /** Computes the delays between dials: capped exponential backoff, shortened by up to half by jitter. */
@@ -58,9 +59,13 @@ final class DialBackoff {
         return jittered(max << Math.min(times - 1, ALIAS_DOUBLINGS));
     }
 
-    /** Returns the delay that lets the other side dial first. It is never below the minimum delay. */
-    long deferred() {
-        return min + random.nextLong(min / 2 + 1);
+    /**
+     * Returns the delay that lets the other side dial first, which is at least the minimum delay. A new member of a large
+     * cluster needs longer for its dials, and could not accept all others at once.
+     */
+    long deferred(int peers) {
+        int stretch = IdleBudget.stretch(peers);
+        return min * stretch + random.nextLong(stretch == 1 ? min / 2 + 1 : 2 * min * stretch);
     }
 
     /** Returns a random delay of at most {@code wait}, to desynchronise nodes that start together. */

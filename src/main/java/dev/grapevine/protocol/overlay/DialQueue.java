@@ -1,14 +1,20 @@
 package dev.grapevine.protocol.overlay;
 
+import dev.grapevine.protocol.peer.ClusterView;
+import dev.grapevine.protocol.peer.RepairBudget;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 
-/** Starts the dials of targets that are needed and whose backoff has expired, up to the concurrency limit. */
+/** Starts the dials of targets that are needed and whose backoff has expired, up to the concurrency limit. An overload lowers that limit, and the rate of the dials that are repairs. */
 final class DialQueue {
 
+    private static final int REPAIRS_PER_SECOND = 32;
+
+    private final ClusterView cluster;
+    private final RepairBudget repairs;
     private final int maxDials;
     private final DialTargets targets;
     private final OpenLinks links;
@@ -20,7 +26,15 @@ final class DialQueue {
 
     private long nextDial;
 
-    DialQueue(int maxDials, DialTargets targets, OpenLinks links, LostMembers lost, PartialView view) {
+    DialQueue(
+            ClusterView cluster,
+            int maxDials,
+            DialTargets targets,
+            OpenLinks links,
+            LostMembers lost,
+            PartialView view) {
+        this.cluster = cluster;
+        this.repairs = new RepairBudget(cluster, REPAIRS_PER_SECOND);
         this.maxDials = maxDials;
         this.targets = targets;
         this.links = links;
@@ -45,12 +59,30 @@ final class DialQueue {
         List<DialTarget> due = targets.select(target -> isWaiting(target) && now - target.notBefore >= 0);
         // Members first, then seeds, then lost members; within each group, the fewest failures first.
         due.sort(Comparator.comparingInt(this::rank).thenComparingInt(target -> target.failures));
-        int slots = Math.max(0, maxDials - inFlight);
-        for (DialTarget target : due.subList(0, Math.min(slots, due.size()))) {
-            target.dialling = true;
-            target.dialledAt = now;
-            out.add(new Effect.Dial(target.address));
+        int slots = Math.max(1, maxDials / (cluster.overload() + 1)) - inFlight;
+        for (int i = 0; i < due.size() && slots > 0; i++) {
+            DialTarget target = due.get(i);
+            long wait = isRepair(target) ? repairs.acquire(now) : 0;
+            if (wait > 0) {
+                target.notBefore = now + wait;
+            } else {
+                slots--;
+                target.dialling = true;
+                target.dialledAt = now;
+                out.add(new Effect.Dial(target.address));
+            }
         }
+    }
+
+    /** Without an overload, only the replacements of stalled links are limited. */
+    private boolean isRepair(DialTarget target) {
+        boolean canWait = target.failures > 0 || target.candidate != null;
+        return links.isStalledAt(target.address) || (cluster.overload() > 0 && canWait && !links.isEmpty());
+    }
+
+    /** Returns whether a probe may have a link dialled. */
+    boolean mayDialForProbe(long now) {
+        return cluster.overload() == 0 || repairs.acquire(now) == 0;
     }
 
     /**

@@ -79,6 +79,11 @@ final class HyParView {
         return active.holds(peer) || active.request(peer) != null;
     }
 
+    /** Returns whether a request is in flight, or due by the given time. */
+    boolean isSeeking(long time) {
+        return active.requests() > 0 || requests.isDue(time);
+    }
+
     /** Returns the number of neighbours. */
     int size() {
         return active.size();

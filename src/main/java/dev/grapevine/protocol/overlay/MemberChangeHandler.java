@@ -4,6 +4,7 @@ import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.Effects;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,7 @@ final class MemberChangeHandler {
     private static final long FORWARDING_NANOS = 10_000_000_000L;
 
     private final Origin self;
+    private final ClusterView cluster;
     private final int maxPeers;
     private final DialBackoff backoff;
     private final RemoteMembers present;
@@ -42,6 +44,7 @@ final class MemberChangeHandler {
 
     MemberChangeHandler(
             Origin self,
+            ClusterView cluster,
             int maxPeers,
             DialBackoff backoff,
             RemoteMembers present,
@@ -50,6 +53,7 @@ final class MemberChangeHandler {
             LostMembers lost,
             PartialView view) {
         this.self = self;
+        this.cluster = cluster;
         this.maxPeers = maxPeers;
         this.backoff = backoff;
         this.present = present;
@@ -185,7 +189,7 @@ final class MemberChangeHandler {
         boolean isYounger = self.epoch() == other.epoch() ? self.compareTo(other) < 0 : self.epoch() > other.epoch();
         boolean first = isYounger || view.hasLeft();
         if (!target.dialling && (first || !target.seed)) {
-            target.notBefore = now + (first ? 0 : backoff.deferred());
+            target.notBefore = now + (first ? 0 : backoff.deferred(present.size()) * (cluster.overload() + 1));
         }
     }
 }

@@ -126,6 +126,10 @@ final class NeighbourRequester {
         }
     }
 
+    boolean isDue(long time) {
+        return seeking && active.size() < settings.activeView() && (active.size() == 0 || time - nextRequest >= 0);
+    }
+
     /** Requests the missing neighbours, unless a backoff is in effect. */
     void fill(long now, Effects out) {
         boolean fallsBackOnLinkedPeers = seeking && active.size() == 0 && now - nextLinkedRequest >= 0;

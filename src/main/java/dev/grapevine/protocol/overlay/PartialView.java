@@ -224,6 +224,11 @@ final class PartialView {
         return true;
     }
 
+    /** Returns whether a request for a neighbour is in flight, or due within a second of the given time. */
+    boolean isBusy(long time) {
+        return views.isSeeking(time + MIN_IDLE_NANOS);
+    }
+
     /** Runs the periodic work: shuffles, dials of lost members, and the release of unused links. */
     void sweep(long now, Effects out) {
         for (OpenLink link : links.released()) {

@@ -31,6 +31,9 @@ public interface ClusterView {
     /** Returns whether this member holds replicated data, and has no working storage. */
     boolean hasUnstoredData();
 
+    /** Returns how far this member blames itself for slow answers, from 0 to 8. Repairs slow down accordingly. */
+    int overload();
+
     /** Returns whether a peer's link is unhealthy or has shown the first signs of it. */
     boolean isDoubtful(Origin peer);
 

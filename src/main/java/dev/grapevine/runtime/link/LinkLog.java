@@ -10,7 +10,7 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs a bad link once, and again when it has recovered. */
+/** Logs a bad link once, and again when it has recovered. Beyond a budget of warnings, it logs how many links are bad. */
 public final class LinkLog {
 
     private static final Logger log = LoggerFactory.getLogger(LinkLog.class);
@@ -21,10 +21,15 @@ public final class LinkLog {
     /** The same for a link that lags after an outage, as every link does during its probation of up to 7 s. */
     private static final long RETURN_NANOS = 10_000_000_000L;
 
+    private static final int MAX_WARNINGS = 16;
+    private static final long WINDOW_NANOS = 60_000_000_000L;
+
     /** What the log last said about a link, the last time that this was true, and whether the link was down since. */
     private record Logged(boolean isHealthy, long confirmedAt, boolean wasDown) {}
 
     private Map<Origin, Logged> logged = Map.of();
+    private int warnings;
+    private long windowStart;
 
     public void sampled(String node, List<LinkStatus> links, long now) {
         Map<Origin, Logged> next = new HashMap<>();
@@ -33,7 +38,9 @@ public final class LinkLog {
             Logged last = logged.getOrDefault(link.peer().origin(), new Logged(true, now, true));
             boolean isLagging = link.state() == LinkState.LAGGING;
             long settle = isLagging && last.wasDown() ? RETURN_NANOS : SETTLE_NANOS;
-            boolean isNews = isHealthy != last.isHealthy() && now - last.confirmedAt() >= settle;
+            boolean isNews = isHealthy != last.isHealthy()
+                    && now - last.confirmedAt() >= settle
+                    && (isHealthy || mayWarn(node, links, now));
             if (isNews) {
                 report(node, link);
             }
@@ -44,6 +51,25 @@ public final class LinkLog {
                             : new Logged(last.isHealthy(), last.confirmedAt(), last.wasDown() || !isLagging));
         }
         logged = next;
+    }
+
+    /** A link that gets no warning now gets it in a later window, if it is still bad. */
+    private boolean mayWarn(String node, List<LinkStatus> links, long now) {
+        if (warnings == 0 || now - windowStart >= WINDOW_NANOS) {
+            windowStart = now;
+            warnings = 0;
+        }
+        if (++warnings == MAX_WARNINGS + 1) {
+            log.warn(
+                    "{}: {} of {} links are unhealthy; omitting further warnings for up to a minute. Check the CPU and the"
+                            + " network of this member",
+                    node,
+                    links.stream()
+                            .filter(link -> link.state() != LinkState.HEALTHY)
+                            .count(),
+                    links.size());
+        }
+        return warnings <= MAX_WARNINGS;
     }
 
     private static void report(String node, LinkStatus link) {

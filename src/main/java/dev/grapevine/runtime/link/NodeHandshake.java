@@ -20,6 +20,7 @@ import dev.grapevine.wire.MalformedFrameException;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +42,7 @@ public final class NodeHandshake implements Handshake {
     private Function<Member, @Nullable DialFailure> membershipCheck = member -> DialFailure.NOT_READY;
     private @Nullable Deployment deployment;
     private Consumer<Origin> onRedial = peer -> {};
+    private IntSupplier members = () -> 0;
     private boolean open;
     private boolean warned;
 
@@ -74,6 +76,16 @@ public final class NodeHandshake implements Handshake {
     /** Sets the callback for a dial that is refused because its peer has a link already. */
     public void onRedial(Consumer<Origin> callback) {
         onRedial = callback;
+    }
+
+    /** Sets the source of the cluster's size. */
+    public void setMemberCount(IntSupplier count) {
+        members = count;
+    }
+
+    @Override
+    public int otherMembers() {
+        return Math.max(0, members.getAsInt() - 1);
     }
 
     /** Updates the description of the local member that is sent in hellos. */

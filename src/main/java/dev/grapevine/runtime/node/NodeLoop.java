@@ -71,6 +71,7 @@ final class NodeLoop {
                 new AntiEntropyPipeline(node.views(), node.log(), node.observer(), node.commands(), eventLoop);
         this.dispatcher = new EffectDispatcher(self.origin(), node, eventLoop, links, admission);
         node.handshake().setMembershipCheck(core::refusalOf);
+        node.handshake().setMemberCount(() -> core.peers().present().size());
         node.handshake().onRedial(peer -> node.commands().accept(new Input.Redialled(peer)));
         node.handshake().setDeployment(core.deployment(), core.starts(), environment::now);
         node.views().members().setLeaveCheck(core.peers()::hasLeft);

@@ -18,10 +18,17 @@ import org.slf4j.LoggerFactory;
  * process is paused, so a local pause is not blamed on the peer.
  *
  * <p>By default an idle link carries one probe every 4 s, the least that lets a peer pause for 12 s and keep its links.
+ *
+ * <p>In a large cluster, an idle link <em>rests</em> for some ticks after it has received something: it sends no
+ * probe, and its silence does not count. The peer needs no notice, because each side probes before it gives up. A link
+ * with traffic does not rest until a keep-alive has shown that the traffic has ended.
  */
 final class KeepAlive {
 
     private static final Logger LOG = LoggerFactory.getLogger(KeepAlive.class);
+
+    /** More frames in about one interval than a probe of the failure detector and an idle digest together. */
+    private static final int BUSY_FRAMES = 4;
 
     private final int maxSilentTicks;
     private final int ticksBeforeProbe;
@@ -34,6 +41,12 @@ final class KeepAlive {
     private int silentTicks = -1;
 
     private long ticksSinceProbe;
+    private int restedTicks;
+
+    /** The frames in both directions, halved at each tick. */
+    private int recentFrames;
+
+    private boolean mayRest;
 
     /**
      * Creates a keep-alive.
@@ -57,9 +70,37 @@ final class KeepAlive {
     /** Records inbound traffic from the peer. */
     void heard() {
         silentTicks = -1;
+        restedTicks = 0;
     }
 
-    void tick() {
+    /** Records a frame of a lane, in either direction. */
+    void carried() {
+        recentFrames++;
+    }
+
+    /** Records a probe or its answer from the peer. */
+    void confirmed() {
+        mayRest = true;
+    }
+
+    /** Ends the rest until the next probe is answered. */
+    void wake() {
+        mayRest = false;
+    }
+
+    /** Returns whether two probes in a row are unanswered. */
+    boolean isOverdue() {
+        return silentTicks > ticksBeforeProbe;
+    }
+
+    /** Advances by one interval, given for how many an idle link rests. */
+    void tick(int restTicks) {
+        mayRest &= recentFrames < BUSY_FRAMES;
+        recentFrames /= 2;
+        if (mayRest && restedTicks < restTicks) {
+            restedTicks++;
+            return;
+        }
         silentTicks++;
         ticksSinceProbe++;
         if (silentTicks >= maxSilentTicks) {

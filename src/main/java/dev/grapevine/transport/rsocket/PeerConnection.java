@@ -267,6 +267,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         }
         FrameType type = FrameHeaderCodec.nativeFrameType(frame);
         if (FrameHeaderCodec.streamId(frame) != StreamIds.CONNECTION) {
+            keepAlive.carried();
             frames.tryEmitNext(frame);
         } else if (type == FrameType.KEEPALIVE) {
             onKeepAlive(frame);
@@ -280,6 +281,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     }
 
     private void onKeepAlive(ByteBuf frame) {
+        keepAlive.confirmed();
         ByteBuf data = KeepAliveFrameCodec.data(frame);
         // Do not answer a peer that is not reading, so that the write queue stays bounded.
         if (KeepAliveFrameCodec.respondFlag(frame) && channel.isWritable()) {
@@ -332,12 +334,15 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     /** Safe to call from any thread. */
     @Override
     public void sendFrame(int streamId, ByteBuf frame) {
-        if (!onLoop(() -> write(frame))) {
+        if (!onLoop(() -> write(streamId, frame))) {
             frame.release();
         }
     }
 
-    private void write(ByteBuf frame) {
+    private void write(int streamId, ByteBuf frame) {
+        if (streamId != StreamIds.CONNECTION) {
+            keepAlive.carried();
+        }
         if (end.isDone()) {
             frame.release();
         } else {

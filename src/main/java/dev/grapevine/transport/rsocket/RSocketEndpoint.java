@@ -85,7 +85,8 @@ final class RSocketEndpoint implements Endpoint {
         this.requested = address;
         this.handshake = handshake;
         this.acceptor = new LinkAcceptor(this, transport, handshake);
-        this.keepAlives = new KeepAliveTimer(transport.thread().loop(), limits.keepAliveInterval());
+        this.keepAlives =
+                new KeepAliveTimer(transport.thread().loop(), limits.keepAliveInterval(), handshake::otherMembers);
         this.rotator = new TlsRotator(transport, this::node, this::renew);
         this.tlsStatus = new TlsStatusTracker(transport);
     }

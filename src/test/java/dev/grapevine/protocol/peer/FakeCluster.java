@@ -20,6 +20,7 @@ public class FakeCluster implements ClusterView, MemberView {
     public final Lifecycle lifecycle = new Lifecycle();
     public final Map<Origin, Member> present = new LinkedHashMap<>();
     public final PeerTable table = new PeerTable(this);
+    public int overload;
     private final Predicate<Origin> presence;
 
     public FakeCluster() {
@@ -57,6 +58,11 @@ public class FakeCluster implements ClusterView, MemberView {
     @Override
     public @Nullable Member departed(Origin member) {
         return null;
+    }
+
+    @Override
+    public int overload() {
+        return overload;
     }
 
     @Override

@@ -182,10 +182,11 @@ class KeepAliveTest {
         private final LinkLimits limits;
         private final KeepAliveTimer timer;
         private int wakeUps;
+        private int otherMembers;
 
         Member(LinkLimits limits) {
             this.limits = limits;
-            this.timer = new KeepAliveTimer(loop.eventLoop(), limits.keepAliveInterval());
+            this.timer = new KeepAliveTimer(loop.eventLoop(), limits.keepAliveInterval(), () -> otherMembers);
             nodes.add(this);
         }
 

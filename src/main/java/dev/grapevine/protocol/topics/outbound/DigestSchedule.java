@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.topics.outbound;
 
+import dev.grapevine.protocol.peer.IdleBudget;
 import dev.grapevine.protocol.topics.stream.DigestBatch;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Pacer;
@@ -12,6 +13,9 @@ import java.util.List;
  * Schedules digests in a full mesh. The loss of a message is revealed by the next one, but the last has no successor,
  * so a digest follows each publication. It is sent {@link Limits#DIGEST_REPEATS} times because it can be lost too, and
  * a periodic idle digest of all streams covers the rest. Streams that exceed a round's budget wait for later rounds.
+ *
+ * <p>The first idle digest after a publication or a sign of loss keeps the configured interval. Later ones follow the
+ * {@link IdleBudget}.
  */
 final class DigestSchedule {
 
@@ -23,6 +27,9 @@ final class DigestSchedule {
     private boolean started;
     private long activeDue;
     private long idleDue;
+
+    /** Whether the next idle digest is later than configured. */
+    private boolean isStretched;
 
     /** When the last sign of loss was seen, or else the first publication. */
     private long lossSeenAt;
@@ -37,6 +44,7 @@ final class DigestSchedule {
             lossSeenAt = now;
             idleDue = pacer.nextIdle(now);
         }
+        restoreInterval(now);
         if (active.isEmpty()) {
             activeDue = pacer.nextDigests(now);
         }
@@ -63,6 +71,16 @@ final class DigestSchedule {
     /** Restores all repeats, after a retransmission request or a new link. */
     void suspectLoss(long now) {
         lossSeenAt = now;
+        restoreInterval(now);
+    }
+
+    /** Brings a stretched idle digest forward, because a peer may have missed something. */
+    void restoreInterval(long now) {
+        if (isStretched) {
+            isStretched = false;
+            long soon = pacer.nextIdle(now);
+            idleDue = soon - idleDue < 0 ? soon : idleDue;
+        }
     }
 
     private void enlist(LocalStream stream, int repeats) {
@@ -81,7 +99,9 @@ final class DigestSchedule {
     Collection<LocalStream> due(Collection<LocalStream> all, int peers, long now) {
         boolean isIdleRound = started && idleDue - now <= 0;
         if (isIdleRound) {
-            idleDue = pacer.nextIdle(now);
+            int stretch = active.isEmpty() ? IdleBudget.stretch(peers) : 1;
+            isStretched = stretch > 1;
+            idleDue = now + stretch * (pacer.nextIdle(now) - now);
             activeDue = pacer.notBeforePaid(now);
             all.forEach(stream -> enlist(stream, 1));
         }

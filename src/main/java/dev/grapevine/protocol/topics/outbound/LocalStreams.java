@@ -558,6 +558,11 @@ public final class LocalStreams {
         isIdle = false;
     }
 
+    /** Handles a change of a link's health. Its outbox may have dropped digests. */
+    public void linkChanged(long now) {
+        schedule.restoreInterval(now);
+    }
+
     /** Handles evidence of packet loss. */
     public void lossSeen(long now) {
         if (!topology.isPartial()) {

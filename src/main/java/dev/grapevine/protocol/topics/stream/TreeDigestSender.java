@@ -89,9 +89,9 @@ public final class TreeDigestSender {
         active.forEach(stream -> stream.awaitingDigest.clear(slot));
     }
 
-    /** Returns whether no digest is pending. */
-    public boolean isIdle() {
-        return active.isEmpty();
+    /** Returns the nanoseconds until the next round. Idle digests need no tick of their own. */
+    public long untilTick(long now) {
+        return active.isEmpty() ? Long.MAX_VALUE : due - now;
     }
 
     public void tick(long now, Effects out) {
