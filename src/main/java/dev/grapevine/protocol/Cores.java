@@ -105,7 +105,7 @@ final class Cores {
 
     private void emit(Effect effect) {
         if (effect instanceof Effect.LinkDemanded demanded) {
-            if (overlay.isPartial() && !peers.isLinked(demanded.peer())) {
+            if (overlay.isPartial()) {
                 scheduler.membership.touch();
             }
             if (demanded.acceptsRelay()) {

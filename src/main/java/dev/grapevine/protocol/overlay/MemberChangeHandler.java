@@ -189,7 +189,9 @@ final class MemberChangeHandler {
         boolean isYounger = self.epoch() == other.epoch() ? self.compareTo(other) < 0 : self.epoch() > other.epoch();
         boolean first = isYounger || view.hasLeft();
         if (!target.dialling && (first || !target.seed)) {
-            target.notBefore = now + (first ? 0 : backoff.deferred(present.size()) * (cluster.overload() + 1));
+            // A joiner with a slow clock seems older, but must not wait long for members that have yet to learn of it.
+            int peers = cluster.isInInitialSync() ? 0 : present.size();
+            target.notBefore = now + (first ? 0 : backoff.deferred(peers) * (cluster.overload() + 1));
         }
     }
 }

@@ -109,7 +109,12 @@ final class SimulatedLink implements Link, ConnectionListener {
         // The window bounds granted frames; only duplicates can exceed it.
         if (granted || waiting < inboxLimit) {
             waiting++;
-            inbox.tryEmitNext(new Arrived(lane, frames, bytes, granted)).orThrow();
+            Sinks.EmitResult result = inbox.tryEmitNext(new Arrived(lane, frames, bytes, granted));
+            if (result
+                    != Sinks.EmitResult
+                            .FAIL_CANCELLED) { // a starved node closes its links long after it stopped reading
+                result.orThrow();
+            }
         }
     }
 

@@ -52,8 +52,13 @@ final class KeepAliveTimer {
         }
     }
 
+    /** Without a rest, a probe follows at every second tick. */
+    static int restTicks(int otherMembers) {
+        return 2 * (IdleBudget.stretch(otherMembers) - 1);
+    }
+
     private void tick() {
-        int restTicks = 2 * (IdleBudget.stretch(otherMembers.getAsInt()) - 1); // a probe follows at every second tick
+        int restTicks = restTicks(otherMembers.getAsInt());
         int overdue = 0;
         for (KeepAlive link : List.copyOf(links)) { // a tick may close its connection
             link.tick(restTicks);

@@ -75,7 +75,10 @@ final class OutboundFrames {
 
     private void adapt(FrameType type, ByteBuf frame) {
         if (type == FrameType.SETUP) {
-            setKeepAlive(frame, limits.keepAliveInterval(), limits.silenceTimeout());
+            // A stock RSocket server does not probe, and must outlast the longest rest.
+            Duration rest = limits.keepAliveInterval().multipliedBy(KeepAliveTimer.restTicks(Integer.MAX_VALUE));
+            setKeepAlive(
+                    frame, limits.keepAliveInterval(), limits.silenceTimeout().plus(rest));
         } else if (type == FrameType.REQUEST_CHANNEL
                 || (type == FrameType.REQUEST_N && RequestNFrameCodec.requestN(frame) == Long.MAX_VALUE)) {
             frame.setInt(frame.readerIndex() + FrameHeaderCodec.size(), limits.framesInFlight());
