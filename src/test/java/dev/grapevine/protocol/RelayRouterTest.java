@@ -22,6 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RelayRouterTest {
 
@@ -164,5 +166,39 @@ class RelayRouterTest {
         assertThat(receive(ANN, new Relayed(CLE.origin(), List.of(), Lane.CONTROL, HERE, ProtocolVersion.OLDEST - 1)))
                 .isEmpty();
         assertThat(opened).isEmpty();
+    }
+
+    @ParameterizedTest(name = "{0} unlinked members, overload {1}")
+    @CsvSource({"100, 0, 705", "250, 0, 705", "250, 4, 45"})
+    void attemptsShareOneBudget(int unlinked, int overload, int inTenSeconds) {
+        cluster.overload = overload;
+        for (int i = 0; i < unlinked; i++) {
+            cluster.present.put(member(5 + i).origin(), member(5 + i));
+        }
+        tick(0);
+        int attempts = 0;
+        for (int step = 0; step <= 200; step++) {
+            attempts += tick(3 * (overload + 1) + step / 20.0).size();
+        }
+
+        assertThat(attempts).isBetween(inTenSeconds * 9 / 10, inTenSeconds);
+    }
+
+    @Test
+    void anOverloadedMemberWaitsLongerAndOpensFewRoutes() {
+        cluster.overload = 8;
+        cluster.present.put(member(5).origin(), member(5));
+        tick(0);
+        assertThat(tick(26)).isEmpty();
+        assertThat(tick(27)).hasSize(1);
+
+        cluster.table.openRoute(CLE);
+        detours.receive(
+                BEN.origin(),
+                new Relayed(CLE.origin(), List.of(), Lane.CONTROL, HERE, ProtocolVersion.CURRENT),
+                (sender, frame) -> {},
+                at(40),
+                effect -> {});
+        assertThat(tick(40)).singleElement().isIn(toCleBy(ANN), toCleBy(BEN));
     }
 }

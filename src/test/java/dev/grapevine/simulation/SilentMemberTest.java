@@ -124,7 +124,9 @@ class SilentMemberTest {
 
         s.cluster.faults().bandwidth(TEN_MEGABITS);
         heal(s, cut);
-        s.pass(1);
+        // The direct link may wait for a dial that hung in the partition.
+        assertThat(s.cluster.runUntil(() -> !sizes.isEmpty(), Duration.ofSeconds(10)))
+                .isTrue();
         s.time(topic.apply(2).publish(SMALL));
 
         s.cluster.stall(0, Duration.ofSeconds(15));

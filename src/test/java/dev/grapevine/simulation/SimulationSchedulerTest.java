@@ -3,6 +3,7 @@ package dev.grapevine.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.simulation.network.HostProcess;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -201,5 +202,23 @@ class SimulationSchedulerTest {
                 .then(() -> scheduler.advanceBy(Duration.ZERO))
                 .expectNextCount(1000)
                 .verifyComplete();
+    }
+
+    @Test
+    void theTasksOfAStarvedProcessQueueUntilTheFaultEnds() {
+        SimulationScheduler time = new SimulationScheduler(1);
+        HostProcess process = time.hostProcess(0);
+        List<Long> millis = new ArrayList<>();
+        Scheduler thread = process.single();
+        process.starve(10_000_000);
+        for (int task = 0; task < 5; task++) {
+            thread.schedule(() -> millis.add(time.nanos() / 1_000_000));
+        }
+
+        time.advanceBy(Duration.ofMillis(15));
+        process.starve(0);
+        time.advanceBy(Duration.ofSeconds(1));
+
+        assertThat(millis).containsExactly(0L, 10L, 20L, 20L, 20L);
     }
 }

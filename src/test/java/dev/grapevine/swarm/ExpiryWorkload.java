@@ -14,7 +14,8 @@ import java.util.function.Supplier;
 /** Writes entries with a time to live, which must last until their deadline and no longer. */
 final class ExpiryWorkload extends Workload {
 
-    private record Login(String key, Instance writer, long at, long deadline) {}
+    /** The time to live begins between the call and its completion. */
+    private record Login(String key, Instance writer, long at, long deadline, long lastDeadline) {}
 
     private final List<Login> logins = new ArrayList<>();
     private int keys;
@@ -39,7 +40,7 @@ final class ExpiryWorkload extends Workload {
                 PROMPT,
                 map(instance)
                         .put(key, "ann", Duration.ofMillis(ttl))
-                        .doOnSuccess(done -> logins.add(new Login(key, instance, now(), deadline))));
+                        .doOnSuccess(done -> logins.add(new Login(key, instance, now(), deadline, now() + ttl))));
     }
 
     @Override
@@ -55,12 +56,12 @@ final class ExpiryWorkload extends Workload {
                             detail,
                             unless("no copy survived", () -> !timeline.survives(login.writer, login.at)),
                             run.clocks.unlessWrongBy(login.deadline - run.clockSkew() - now()));
-                } else if (now() > login.deadline + run.clockSkew()) {
+                } else if (now() > login.lastDeadline + run.clockSkew()) {
                     audit.check(
                             "an entry expires",
                             !map.containsKey(login.key),
                             detail,
-                            run.clocks.unlessWrongBy(now() - login.deadline - run.clockSkew()));
+                            run.clocks.unlessWrongBy(now() - login.lastDeadline - run.clockSkew()));
                 }
             }
         }

@@ -36,7 +36,9 @@ record Fault(Kind kind, long at, long duration, List<Integer> hosts) {
         UNRELIABLE_FRAMES,
         /** This kind and the next step the hosts' wall clocks by one of {@link Clocks#ERRORS}, and later correct them. */
         FAST_CLOCK,
-        SLOW_CLOCK
+        SLOW_CLOCK,
+        /** Each task on the hosts takes 2 to 128 ms, depending on the duration. {@link Plan} draws this kind separately. */
+        STARVE
     }
 
     @Override

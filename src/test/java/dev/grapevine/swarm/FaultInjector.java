@@ -62,6 +62,7 @@ final class FaultInjector {
                         ? hosts.flatMap(host -> impair(host, fault)).then()
                         : Mono.empty();
             case PAUSE, THIN_LINK, LOSSY_LINK, FORGET_CONNECTIONS -> impair(first, fault);
+            case STARVE -> hosts.flatMap(host -> starve(host, fault.duration())).then();
             case FAST_CLOCK, SLOW_CLOCK -> stepClocks(fault);
             case UNRELIABLE_FRAMES -> {
                 timeline.add(fault.kind(), fault.duration(), (a, b) -> true);
@@ -71,6 +72,19 @@ final class FaultInjector {
                                 over -> cluster.faults().loss(0).duplication(0).reordering(0));
             }
         };
+    }
+
+    /** Counts as a pause, because a task may wait in the queue for as long as the fault lasts. */
+    private Mono<?> starve(int host, long duration) {
+        timeline.add(Fault.Kind.PAUSE, duration, (a, b) -> a == host || b == host);
+        return current(host)
+                .doOnNext(instance -> {
+                    instance.pausedUntil = Math.max(instance.pausedUntil, timeline.now() + duration);
+                    instance.pauses.put(timeline.now(), instance.pausedUntil);
+                    cluster.faults().starve(host, Duration.ofMillis(2L << (duration % 7)));
+                })
+                .then(delay(duration))
+                .doOnNext(over -> cluster.faults().starve(host, Duration.ZERO));
     }
 
     /** The timeline omits this fault, so that it excuses only the promises that depend on wall clocks. */

@@ -42,9 +42,13 @@ record Plan(long seed, int members, List<Feature> features, List<Fault> faults) 
         for (int count = random.nextInt(1, 7); count > 0; count--) {
             long duration = random.nextLong(random.nextInt(3) == 0 ? 3_000 : 40_000);
             plan = plan.fault(
-                    kinds[random.nextInt(kinds.length)], plan.drawTime(random), duration, plan.drawHosts(random));
+                    kinds[random.nextInt(kinds.length - 1)], plan.drawTime(random), duration, plan.drawHosts(random));
         }
-        return plan;
+        SimulationRandom cpu = SimulationRandom.derive(seed, "starvation");
+        // Small buffers suffice only for subscribers that keep up, which starved ones do not.
+        return cpu.nextInt(3) > 0 || plan.has(Feature.SMALL_BUFFERS)
+                ? plan
+                : plan.fault(Fault.Kind.STARVE, plan.drawTime(cpu), cpu.nextLong(30_000), plan.drawHosts(cpu));
     }
 
     /** A third of the faults closely follow the start or the end of another, to hit joins, leaves and heals. */

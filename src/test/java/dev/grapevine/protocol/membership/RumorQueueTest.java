@@ -83,4 +83,17 @@ class RumorQueueTest {
         assertThat(queue.take(9, 32, 1400)).isEqualTo(List.of(dead(3), dead(2)));
         assertThat(queue.size()).isEqualTo(2);
     }
+
+    @Test
+    void aPassiveRumorIsPiggybackedButNeedsNoRound() {
+        RumorQueue queue = new RumorQueue(10);
+        queue.addPassive(suspect(1, 0, 2));
+        assertThat(queue.take(3, 32, 1400)).containsExactly(suspect(1, 0, 2));
+        assertThat(queue.needsRounds()).isFalse();
+
+        queue.add(dead(1));
+        assertThat(queue.needsRounds()).isTrue();
+        assertThat(queue.take(1, 32, 1400)).containsExactly(dead(1));
+        assertThat(queue.needsRounds()).isFalse();
+    }
 }

@@ -17,7 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Who is dialled in a full mesh, and what is told of it. */
 class OverlayCoreTest extends OverlayScript {
@@ -120,5 +123,29 @@ class OverlayCoreTest extends OverlayScript {
         join();
         assertThat(changed(self, MemberStatus.ALIVE)).isEmpty();
         assertThat(run(10_000)).isEmpty();
+    }
+
+    @ParameterizedTest(name = "overload {0}")
+    @CsvSource({"0, 353", "4, 23", "8, 2"})
+    void replacementsOfStalledLinksShareOneBudget(int overload, int inTenSeconds) {
+        join();
+        clusterView.overload = overload;
+        List<Member> peers =
+                IntStream.range(10, 210).mapToObj(OverlayScript::member).toList();
+        peers.forEach(this::linkUp);
+        peers.forEach(peer -> core.setStalled(peer.origin(), true, now(), effects::add));
+
+        int dials = 0;
+        for (; millis <= 10_000; millis += 50) {
+            core.tick(now(), effects::add);
+            for (Effect effect : taken()) {
+                if (effect instanceof Effect.Dial dial) {
+                    dials++;
+                    core.dialFailed(new Input.DialFailed(dial.address(), DialFailure.DUPLICATE), now(), effects::add);
+                }
+            }
+        }
+
+        assertThat(dials).isBetween(inTenSeconds * 4 / 5, inTenSeconds);
     }
 }

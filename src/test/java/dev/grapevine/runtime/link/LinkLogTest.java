@@ -12,6 +12,7 @@ import dev.grapevine.membership.Origin;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 
@@ -67,5 +68,26 @@ class LinkLogTest {
     @Test
     void aShortPauseIsNotLogged() {
         assertThat(logOf("HSLHHHSLHHH")).isEmpty();
+    }
+
+    @Test
+    void manyBadLinksGetSixteenWarningsAndASummaryPerMinute() {
+        List<LinkStatus> links = IntStream.range(0, 200)
+                .mapToObj(i -> new Member(new Origin(new MemberId(1, i), 1), "m" + i, PEER.address(), "", Map.of()))
+                .map(peer -> new LinkStatus(peer, LinkState.STALLED, Duration.ZERO, 0))
+                .toList();
+        LinkLog log = new LinkLog();
+
+        List<String> lines = LogLines.of(LinkLog.class.getName(), () -> {
+            for (int second = 0; second < 120; second++) {
+                log.sampled("node", links, second * 1_000_000_000L);
+            }
+        });
+
+        assertThat(lines)
+                .filteredOn(line -> line.contains("is stalled"))
+                .hasSize(32)
+                .doesNotHaveDuplicates();
+        assertThat(lines).filteredOn(line -> line.contains("200 of 200 links")).hasSize(2);
     }
 }

@@ -138,6 +138,80 @@ class KeepAliveTest {
         assertThat(dialler.peer.loss()).isNull();
     }
 
+    /** Links the local member with all others of a full mesh, and returns its ends. */
+    private List<End> mesh(int others, boolean peersKnowTheSize) {
+        local.otherMembers = others;
+        List<End> own = new ArrayList<>();
+        for (int i = 0; i < others; i++) {
+            Member peer = new Member(LinkLimits.defaults());
+            peer.otherMembers = peersKnowTheSize ? others : 0;
+            own.add(i % 2 == 0 ? link(local, peer) : link(peer, local).peer);
+        }
+        pass(8_000);
+        ends.forEach(end -> end.sentAt.clear());
+        return own;
+    }
+
+    private static void cut(End end) {
+        end.peer.peer = null;
+        end.peer = null;
+    }
+
+    @ParameterizedTest(name = "{0} other members")
+    @CsvSource({"15, 3.75", "16, 2", "64, 2", "256, 2"})
+    void idleLinksShareOneBudgetAboveSixteenMembers(int others, double framesPerSecond) {
+        List<End> own = mesh(others, true);
+        pass(256_000);
+
+        assertThat(own.stream().mapToInt(end -> end.sentAt.size()).sum() / 256.0)
+                .isEqualTo(framesPerSecond);
+        assertThat(ends).allMatch(end -> end.loss() == null);
+    }
+
+    @Test
+    void peersWhoseLinksNeverRestKeepThem() {
+        List<End> own = mesh(100, false);
+        pass(60_000);
+
+        assertThat(own).allMatch(end -> end.sentAt.size() >= 10);
+        assertThat(ends).allMatch(end -> end.loss() == null);
+    }
+
+    @Test
+    void aLinkWithTrafficIsClosedAsSoonAsInASmallCluster() {
+        End busy = mesh(100, true).get(0);
+        for (int frame = 0; frame < 4; frame++) {
+            busy.connection.keepAlive().carried();
+        }
+        cut(busy);
+
+        pass(18_000);
+        assertThat(busy.loss()).isEqualTo(LinkLoss.SILENT);
+    }
+
+    @Test
+    void aSingleSilentLinkIsClosedAfterItsRest() {
+        End idle = mesh(100, true).get(0);
+        cut(idle);
+
+        pass(40_000);
+        assertThat(idle.loss()).isNull();
+        pass(20_000);
+        assertThat(idle.loss()).isEqualTo(LinkLoss.SILENT);
+    }
+
+    @Test
+    void threeSilentLinksEndTheRestOfAllOthers() {
+        List<End> own = mesh(100, true);
+        List<End> partitioned = own.subList(0, 50);
+        partitioned.forEach(KeepAliveTest::cut);
+        partitioned.subList(0, 3).forEach(end -> end.connection.keepAlive().wake()); // as unanswered probes do
+
+        pass(26_000);
+        assertThat(partitioned).allMatch(end -> end.loss() == LinkLoss.SILENT);
+        assertThat(own.subList(50, 100)).allMatch(end -> end.loss() == null && end.sentAt.size() == 1);
+    }
+
     private static LinkLimits limits(int intervalMillis, int silenceMillis) {
         LinkLimits base = LinkLimits.defaults();
         return new LinkLimits(

@@ -57,4 +57,36 @@ class DigestScheduleTest {
 
         assertThat(advertised(() -> schedule.suspectLoss(now))).containsExactly(1, 2, 3, 4, 5);
     }
+
+    /** Returns the seconds at which digests go to 96 peers within the next ones. */
+    private List<Integer> digestsWithin(int seconds) {
+        List<Integer> times = new ArrayList<>();
+        for (int second = 1; second <= seconds; second++) {
+            now += 1_000_000_000L;
+            if (!schedule.due(List.of(stream), 96, now).isEmpty()) {
+                times.add(second);
+                schedule.sent(100, now);
+            }
+        }
+        return times;
+    }
+
+    @Test
+    void inALargeMeshOnlyTheFirstIdleDigestKeepsItsInterval() {
+        advertised(() -> {});
+
+        assertThat(digestsWithin(7)).hasSize(1);
+        assertThat(digestsWithin(100)).isEmpty();
+        assertThat(digestsWithin(35)).hasSize(1);
+    }
+
+    @Test
+    void aSignOfLossBringsTheNextIdleDigestForward() {
+        advertised(() -> {});
+        digestsWithin(20);
+
+        schedule.suspectLoss(now);
+
+        assertThat(digestsWithin(11)).hasSize(1);
+    }
 }

@@ -1,0 +1,40 @@
+package dev.grapevine.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@NullMarked
+@Tag("full")
+@EnabledOnOs(OS.LINUX)
+class LargeClusterProcessTest {
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({"full mesh, 0", "partial-view mode, 24"})
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    void aHundredMembersDeliverAndDetectFailuresWithoutAFalseDeath(String mode, int maxPeers)
+            throws IOException, InterruptedException {
+        try (HostedCluster cluster = new HostedCluster(maxPeers)) {
+            cluster.start(100, Duration.ofMillis(250));
+            cluster.useAll();
+            assertThat(cluster.deaths()).as("false deaths").isZero();
+
+            assertThat(cluster.publish()).isLessThan(Duration.ofSeconds(5));
+            assertThat(cluster.write()).isLessThan(Duration.ofSeconds(10));
+            assertThat(cluster.kill()).isLessThan(Duration.ofSeconds(5));
+            assertThat(cluster.freeze()).isLessThan(Duration.ofMinutes(1));
+            assertThat(cluster.deaths())
+                    .as("two deaths at each remaining member")
+                    .isEqualTo(2 * 98);
+        }
+    }
+}
