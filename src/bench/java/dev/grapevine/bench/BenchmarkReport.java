@@ -1,5 +1,13 @@
 package dev.grapevine.bench;
 
+import static dev.grapevine.bench.ClusterSizeBenchmark.CPU;
+import static dev.grapevine.bench.ClusterSizeBenchmark.FORMED;
+import static dev.grapevine.bench.ClusterSizeBenchmark.FREEZE;
+import static dev.grapevine.bench.ClusterSizeBenchmark.KILL;
+import static dev.grapevine.bench.ClusterSizeBenchmark.MESSAGE;
+import static dev.grapevine.bench.ClusterSizeBenchmark.PACKETS;
+import static dev.grapevine.bench.ClusterSizeBenchmark.WRITE;
+
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -56,6 +64,28 @@ public final class BenchmarkReport {
         BenchmarkReport report = new BenchmarkReport();
         report.summary();
         report.throughputPlot();
+        clusterSizes();
+    }
+
+    private static void clusterSizes() throws IOException, ParserConfigurationException {
+        Recording sizes = read("cluster-sizes");
+        List<String> figures = List.of(FORMED, CPU, PACKETS, MESSAGE, WRITE, KILL, FREEZE);
+        List<List<String>> rows = new ArrayList<>(List.of(row("Members", figures)));
+        for (String cluster : sizes.systems(FORMED)) {
+            rows.add(row(
+                    cluster,
+                    figures.stream().map(figure -> cell(sizes, figure, cluster)).toList()));
+        }
+        replace(SUMMARY, "sizes", rows);
+        SizePlot.write(sizes, List.of(CPU, PACKETS, MESSAGE, KILL, FREEZE), PAGES.resolve("cluster-sizes.svg"));
+    }
+
+    private static String cell(Recording run, String figure, String system) {
+        if (!run.systems(figure).contains(system)) {
+            return "";
+        }
+        Samples values = run.rounds(figure, system);
+        return values.values().size() == 1 ? rounded(values.median(), 2) : range(values, 2);
     }
 
     private static Recording read(String name) {

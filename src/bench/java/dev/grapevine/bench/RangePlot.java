@@ -37,7 +37,9 @@ import org.w3c.dom.Element;
 @NullMarked
 final class RangePlot {
 
-    private static final Font FONT = new Font(Font.SANS_SERIF, Font.PLAIN, 13);
+    static final Font FONT = new Font(Font.SANS_SERIF, Font.PLAIN, 13);
+    static final Font TITLE_FONT = FONT.deriveFont(Font.BOLD, 15);
+
     private static final List<Color> COLORS = List.of(new Color(0x0072B2), new Color(0xD55E00));
     private static final int WIDTH = 820;
     private static final int ROW_HEIGHT = 25;
@@ -65,14 +67,17 @@ final class RangePlot {
     }
 
     void write(Path file) throws IOException, ParserConfigurationException {
-        JFreeChart chart = new JFreeChart(title, FONT.deriveFont(Font.BOLD, 15), plot(), true);
+        JFreeChart chart = new JFreeChart(title, TITLE_FONT, plot(), true);
+        write(chart, new Dimension(WIDTH, MARGIN_HEIGHT + ROW_HEIGHT * labels.size()), file);
+    }
+
+    static void write(JFreeChart chart, Dimension size, Path file) throws IOException, ParserConfigurationException {
         chart.setBackgroundPaint(Color.WHITE);
         chart.getLegend().setItemFont(FONT);
         SVGGeneratorContext context = SVGGeneratorContext.createDefault(
                 DocumentBuilderFactory.newDefaultInstance().newDocumentBuilder().newDocument());
         context.setPrecision(1);
         SVGGraphics2D graphics = new SVGGraphics2D(context, false);
-        Dimension size = new Dimension(WIDTH, MARGIN_HEIGHT + ROW_HEIGHT * labels.size());
         graphics.setSVGCanvasSize(size);
         chart.draw(graphics, new Rectangle(size));
         Element root = graphics.getRoot();
