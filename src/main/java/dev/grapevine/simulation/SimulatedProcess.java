@@ -3,9 +3,9 @@ package dev.grapevine.simulation;
 import dev.grapevine.simulation.network.HostProcess;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Scheduler;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The threads of one simulated node, which can be stalled as by {@code SIGSTOP} and killed as by {@code kill -9}.

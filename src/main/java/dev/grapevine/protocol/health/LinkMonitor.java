@@ -42,8 +42,8 @@ import java.util.function.ToLongFunction;
  * </ul>
  *
  * <p>The timeout grows by twice the smallest round trip, but at most by half, because distance is no fault. It also
- * grows, and pings become rarer, while the {@link OverloadDetector} blames this member. A link is
- * also pinged when its peer dials again or sends a relayed heartbeat, since only that peer may have noticed a stall.
+ * grows, and pings become rarer, while the {@link OverloadDetector} reports an overload. A link is also pinged when its
+ * peer dials again or sends a relayed heartbeat, since only that peer may have noticed a stall.
  *
  * <p>The monitor owns a {@link PingTracker} and a {@link LagDetector} per peer, and keeps those of up to
  * {@value #MAX_REMOVED} removed peers whose links were bad. It reads paths from the {@link PeerView}.

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>In a large full mesh, a join is only piggybacked. The new member dials all others, so the rumor matters only to
- * those that it cannot reach, and rounds would cost more than the links themselves.
+ * those that it cannot reach, and rounds would cost more than the links themselves. A kill needs no rounds either,
+ * because every member loses its link and is refused.
  *
  * <p>A node stops sending a rumor after a fixed number of transmissions (the blind counter of Demers et al., 1987,
  * section 1.4).
@@ -227,7 +228,9 @@ final class GossipSender {
         }
         forgetAccusations(rumor);
         boolean forwardsEagerly = isUrgent(rumor) && needsForwarding() && !forwarded;
-        if (forwardsEagerly) {
+        if (isWitnessedByAll(rumor)) {
+            queue.addPassive(rumor);
+        } else if (forwardsEagerly) {
             eager.add(rumor);
         } else {
             queue.add(rumor);
@@ -236,12 +239,27 @@ final class GossipSender {
 
     /** Queues the first rumor of a member in a full mesh. */
     void spreadJoin(MemberRumor rumor) {
-        int others = table.presentCount() - 1;
-        if (others <= IdleBudget.SMALL_MESH || others > meshLimit) {
+        if (!isLargeMesh()) {
             spread(rumor);
         } else if (!suppressed) {
             queue.addPassive(rumor);
         }
+    }
+
+    private boolean isLargeMesh() {
+        int others = table.presentCount() - 1;
+        return others > IdleBudget.SMALL_MESH && others <= meshLimit;
+    }
+
+    /** Returns whether a rumor is about a kill that this member has seen. Those that have not seen it gossip as usual. */
+    private boolean isWitnessedByAll(MemberRumor rumor) {
+        MemberRecord record =
+                isLargeMesh() && 2 * linked.size() > table.presentCount() ? table.peek(rumor.subject()) : null;
+        if (record == null || linked.contains(record.origin)) {
+            return false;
+        }
+        boolean isRefusal = rumor instanceof MemberRumor.Suspect && isUrgent(rumor);
+        return isRefusal ? record.met : rumor instanceof MemberRumor.Dead && record.isRefusing();
     }
 
     /** Returns false in a small full mesh, where the source has already reached every member. */
@@ -269,7 +287,11 @@ final class GossipSender {
     /** Sends a rumor to the linked peers at the end of the step, and also queues it for gossip. */
     void spreadUrgently(MemberRumor rumor) {
         forgetAccusations(rumor);
-        queue.add(rumor);
+        if (isWitnessedByAll(rumor)) {
+            queue.addPassive(rumor);
+        } else {
+            queue.add(rumor);
+        }
         if (!refinements.contains(Refinement.URGENCY)) {
             return;
         }

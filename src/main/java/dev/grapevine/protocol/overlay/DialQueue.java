@@ -8,7 +8,10 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 
-/** Starts the dials of targets that are needed and whose backoff has expired, up to the concurrency limit. An overload lowers that limit, and the rate of the dials that are repairs. */
+/**
+ * Starts the dials of targets that are needed and whose backoff has expired, up to the concurrency limit. An overload
+ * lowers that limit, and the rate of the dials that are repairs.
+ */
 final class DialQueue {
 
     private static final int REPAIRS_PER_SECOND = 32;
