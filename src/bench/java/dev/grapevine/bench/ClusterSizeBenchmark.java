@@ -17,10 +17,11 @@ import org.jspecify.annotations.NullMarked;
  * namespace of its own, or on a quiet machine. {@code --mesh}, {@code --partial} and {@code --serf} list the sizes for each
  * system. Partial-view mode is forced by a {@code maxPeers} of 24. {@link BenchmarkReport} plots a recording.
  *
- * <p>Each cluster runs once. Its members start {@code --pause} milliseconds apart. Up to 100 members, each publishes
+ * <p>Each cluster runs once. Its members start {@code --pause} milliseconds apart, or three times that in a
+ * full mesh of more than 180. Up to 100 members, each publishes
  * and writes once. In larger clusters only the measured sender does: a publisher's first message in partial-view mode
  * crosses every link, and two cores need minutes for those of 500 publishers.
- * After a rest of 20 s, the idle cost is measured in {@code --windows} windows of 15 s. Nine messages and nine writes
+ * After a rest of 20 s, the idle cost is measured in {@code --windows} windows of 10 s. Nine messages and nine writes
  * follow, then one kill and one freeze.
  */
 @NullMarked
@@ -40,8 +41,9 @@ public final class ClusterSizeBenchmark {
 
     private static final int PARTIAL_MAX_PEERS = 24;
     private static final int MAX_SENDERS = 100;
+    private static final int MAX_MESH_AT_FULL_RATE = 180;
     private static final int REST_SECONDS = 20;
-    private static final int WINDOW_SECONDS = 15;
+    private static final int WINDOW_SECONDS = 10;
     private static final int DELIVERIES = 9;
 
     private final Recording recording = new Recording();
@@ -57,7 +59,7 @@ public final class ClusterSizeBenchmark {
         for (int size : arguments.numbers("mesh", "16,100,180,250")) {
             benchmark.run(MESH, size, new HostedCluster(0));
         }
-        for (int size : arguments.numbers("partial", "100,180,500")) {
+        for (int size : arguments.numbers("partial", "100,500")) {
             benchmark.run(PARTIAL, size, new HostedCluster(PARTIAL_MAX_PEERS));
         }
         for (int size : arguments.numbers("serf", "16,100,180")) {
@@ -69,7 +71,9 @@ public final class ClusterSizeBenchmark {
         String name = system + " " + size;
         try (cluster) {
             long began = System.nanoTime();
-            cluster.start(size, Duration.ofMillis(arguments.number("pause", 250)));
+            int slowdown = system.equals(MESH) && size > MAX_MESH_AT_FULL_RATE ? 3 : 1;
+            cluster.start(
+                    size, Duration.ofMillis(arguments.number("pause", 250)).multipliedBy(slowdown));
             add(FORMED, name, (System.nanoTime() - began) / 1e9);
             if (size <= MAX_SENDERS) {
                 cluster.useAll();

@@ -136,7 +136,9 @@ public final class HostedCluster implements MeasuredCluster {
             process = new ProcessBuilder(
                             Path.of(System.getProperty("java.home"), "bin", "java")
                                     .toString(),
-                            "-Xmx3g",
+                            "-Xms2g", // or each growth of the heap would pause all members of the JVM for seconds
+                            "-Xmx2g",
+                            "-Xmn128m",
                             "-XX:+UseSerialGC",
                             "-XX:TieredStopAtLevel=1",
                             "-cp",

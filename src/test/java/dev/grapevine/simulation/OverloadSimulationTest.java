@@ -102,12 +102,31 @@ class OverloadSimulationTest {
             SimulatedCluster cluster = settled(seed, 32, NodeSettings.defaults());
             cluster.grow(33);
             cluster.partition(Set.of(7), Set.of(32));
-            cluster.advance(Duration.ofSeconds(4));
+            AtomicInteger received = new AtomicInteger();
+            cluster.node(7).topic("news", Codecs.utf8()).messages().subscribe(message -> received.incrementAndGet());
+            cluster.advance(Duration.ofMillis(500));
 
-            assertThat(cluster.node(7).links())
-                    .filteredOn(link -> link.peer().origin().equals(cluster.origin(32)))
-                    .singleElement()
-                    .satisfies(link -> assertThat(link.state()).isEqualTo(LinkState.RELAYED));
+            cluster.node(32).topic("news", Codecs.utf8()).publish("text").subscribe();
+
+            assertThat(cluster.runUntil(() -> received.get() == 1, Duration.ofSeconds(3)))
+                    .isTrue();
+        });
+    }
+
+    @Test
+    void aKillInALargeMeshIsKnownToAllWithinTwoSecondsAndCostsFewTasks() {
+        Seeds.run(NAME, TestScale.size(1, 20), seed -> {
+            SimulatedCluster cluster = settled(seed, 32, NodeSettings.defaults());
+            long before = cluster.scheduler().executed();
+
+            cluster.crash(31);
+            cluster.advance(Duration.ofSeconds(2));
+
+            assertThat(nodes(cluster).limit(31))
+                    .allSatisfy(node -> assertThat(node.members()).hasSize(31));
+            assertThat((cluster.scheduler().executed() - before) / 31)
+                    .as("tasks per member")
+                    .isLessThan(62);
         });
     }
 

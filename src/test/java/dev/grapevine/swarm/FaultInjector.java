@@ -76,7 +76,7 @@ final class FaultInjector {
 
     /** Counts as a pause, because a task may wait in the queue for as long as the fault lasts. */
     private Mono<?> starve(int host, long duration) {
-        timeline.add(Fault.Kind.PAUSE, duration, (a, b) -> a == host || b == host);
+        timeline.add(Fault.Kind.STARVE, duration, (a, b) -> a == host || b == host);
         return current(host)
                 .doOnNext(instance -> {
                     instance.pausedUntil = Math.max(instance.pausedUntil, timeline.now() + duration);

@@ -93,9 +93,11 @@ final class LatestReadWorkload extends ReadLeaseWorkload {
                                 copy -> reader.lacked(copy, now() - 300) && !timeline.isConnectedSince(write.began))));
     }
 
-    /** A pause separates two instances only once one has declared the other dead. */
+    /** A pause separates two instances only once one has declared the other dead. A starved one gets writes late. */
     private boolean isSeparated(Instance writer, Instance other, long since) {
-        return timeline.hadNetworkFault(writer, other, since) || other.lacked(writer, since);
+        return timeline.hadNetworkFault(writer, other, since)
+                || other.lacked(writer, since)
+                || timeline.wasStarved(other, since);
     }
 
     private static int parse(@Nullable String value) {

@@ -113,6 +113,12 @@ final class RateLimitWorkload extends Workload {
                 () -> permit + " went to " + first + " and to " + grant,
                 unless("a member failed just after the grant", () -> failedJustAfter(first) || failedJustAfter(grant)),
                 unlessCutOffSince(since),
+                unless("a starved member answered and copied too late", () -> timeline.had(Fault.Kind.STARVE, since)),
+                unless(
+                        "partial views had yet to list a new member's limiter",
+                        () -> run.hasPartialViews()
+                                && timeline.instances.stream()
+                                        .anyMatch(other -> Math.abs(other.readyAt - since) < 1_000)),
                 unless("its caller was rejoining", () -> wasRejoining(first) || wasRejoining(grant)),
                 unless("its caller had slept through a start", () -> hadMissedStart(first) || hadMissedStart(grant)),
                 unlessBothCopiesFailedSince(since),

@@ -29,6 +29,10 @@ final class Timeline {
             return from <= end && start <= to + (kind == Fault.Kind.FULL_DISK ? 31_000 : RECOVERY);
         }
 
+        boolean isOfNetwork() {
+            return separates() && kind != Fault.Kind.PAUSE && kind != Fault.Kind.STARVE;
+        }
+
         boolean separates() {
             return kind != Fault.Kind.FULL_DISK && kind != Fault.Kind.KILL;
         }
@@ -103,6 +107,12 @@ final class Timeline {
                 .count();
     }
 
+    boolean wasStarved(Instance instance, long from) {
+        return during(from, now())
+                .anyMatch(outage ->
+                        outage.kind == Fault.Kind.STARVE && outage.affects.test(instance.host, instance.host));
+    }
+
     boolean hadFullDisk(int host) {
         return during(now(), now())
                 .anyMatch(outage -> outage.kind == Fault.Kind.FULL_DISK && outage.affects.test(host, host));
@@ -130,13 +140,11 @@ final class Timeline {
 
     boolean hadNetworkFault(Instance one, Instance other, long from) {
         return during(from, now())
-                .anyMatch(outage -> outage.separates()
-                        && outage.kind != Fault.Kind.PAUSE
-                        && outage.affects.test(one.host, other.host));
+                .anyMatch(outage -> outage.isOfNetwork() && outage.affects.test(one.host, other.host));
     }
 
     boolean hadNetworkFault(long from, long to) {
-        return during(from, to).anyMatch(outage -> outage.separates() && outage.kind != Fault.Kind.PAUSE);
+        return during(from, to).anyMatch(Outage::isOfNetwork);
     }
 
     private Stream<Outage> during(long from, long to) {
