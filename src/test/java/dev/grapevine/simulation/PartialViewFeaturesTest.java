@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
@@ -343,7 +344,11 @@ class PartialViewFeaturesTest {
     @Tag("full")
     void requestsAndKeyedJobsThatNeedTooManyLinksNameMaxConnections() {
         start(builder -> builder.links(LinkLimits.defaults().withMaxConnections(18)));
-        all().forEach(member -> flow.time(service(member).serve(request -> Mono.never())));
+        AtomicInteger served = new AtomicInteger();
+        all().forEach(member -> flow.time(service(member).serve(request -> {
+            served.incrementAndGet();
+            return Mono.never();
+        })));
         flow.pass(5);
 
         Flux<String> errors = Flux.fromStream(all().boxed()).flatMap(member -> service(0)
@@ -355,8 +360,10 @@ class PartialViewFeaturesTest {
                 .onErrorResume(error -> Mono.just(error.toString())));
 
         assertThat(cluster.await(errors.collectList(), ofMinutes(1)))
-                .hasSize(MEMBERS - 1 - cluster.node(0).maxLinks())
+                .hasSize(MEMBERS - served.get())
                 .allMatch(error -> error.contains("grapevine.links.max-connections"));
+        // Members that dial the caller as a new neighbour use the reserved connections.
+        assertThat(served.get() - 1).isBetween(cluster.node(0).maxLinks(), 18);
         assertThatThrownBy(() -> flow.time(queue(0).enqueue("job")))
                 .hasMessageContaining("grapevine.links.max-connections");
     }
