@@ -35,13 +35,13 @@ final class VoterTracker implements Voters {
     private final Map<Origin, Peer> synced = new TreeMap<>();
 
     /** Synced peers without a vote whose link has closed since, as after a crash during the first start. */
-    private final Set<Origin> unlinked = new HashSet<>();
+    private final RunningPeers unlinked;
 
     /** The peers with which a sync began after they knew of this member's slot, or of the pending retirement. */
     private final Set<Origin> informed = new HashSet<>();
 
     /** The peers that this member has been linked to while it had no slot. */
-    private final Set<Origin> met = new HashSet<>();
+    private final RunningPeers met;
 
     /** The peers that this member has been linked to since its leave. */
     private final Set<Origin> lastPeers = new HashSet<>();
@@ -62,6 +62,8 @@ final class VoterTracker implements Voters {
         this.cluster = cluster;
         this.writers = writers;
         this.census = census;
+        this.unlinked = new RunningPeers(writers);
+        this.met = new RunningPeers(writers);
     }
 
     /** Records the end of the initial sync, after which the members are known. */
@@ -144,8 +146,11 @@ final class VoterTracker implements Voters {
             informed.clear();
         }
         synced.values().stream().filter(this::hasSameCensus).forEach(peer -> informed.add(peer.origin()));
-        unlinked.removeIf(writers::hasEnded);
-        met.removeIf(peer -> state.hasTakenSlot() || writers.hasEnded(peer));
+        unlinked.removeEnded();
+        met.removeEnded();
+        if (state.hasTakenSlot()) {
+            met.clear();
+        }
 
         if (hasLostSlot()) {
             apply(Event.SLOT_LOST);

@@ -35,6 +35,7 @@ public final class WriterRegistry {
     private long lastOwnEpoch;
 
     private int expected;
+    private long departures;
 
     /** The largest recent number of members, less those that left gracefully. */
     private int peak = 1;
@@ -71,6 +72,10 @@ public final class WriterRegistry {
     }
 
     public void memberChanged(Origin member, MemberStatus status) {
+        Origin before = present.get(member.id());
+        if (before != null && !(status.isPresent() && before.equals(member))) {
+            departures++;
+        }
         if (status.isPresent()) {
             present.merge(member.id(), member, (known, reported) -> reported.compareTo(known) > 0 ? reported : known);
         } else if (present.remove(member.id(), member) && status == MemberStatus.LEFT) {
@@ -104,6 +109,11 @@ public final class WriterRegistry {
 
     public Collection<Origin> members() {
         return present.values();
+    }
+
+    /** Returns a number that changes whenever a writer stops being present. */
+    public long departures() {
+        return departures;
     }
 
     public int present() {
