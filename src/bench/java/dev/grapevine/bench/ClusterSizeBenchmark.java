@@ -2,6 +2,7 @@ package dev.grapevine.bench;
 
 import dev.grapevine.process.HostedCluster;
 import dev.grapevine.process.MeasuredCluster;
+import dev.grapevine.protocol.peer.IdleBudget;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,8 +22,8 @@ import org.jspecify.annotations.NullMarked;
  * full mesh of more than 180. Up to 100 members, each publishes
  * and writes once. In larger clusters only the measured sender does: a publisher's first message in partial-view mode
  * crosses every link, and two cores need minutes for those of 500 publishers.
- * After a rest of 20 s, the idle cost is measured in {@code --windows} windows of 10 s. Nine messages and nine writes
- * follow, then one kill and one freeze.
+ * After a rest of 20 s, the idle cost is measured for a minute, or in a large full mesh for one interval of its idle
+ * digests. Nine messages and nine writes follow, then one kill and one freeze.
  */
 @NullMarked
 public final class ClusterSizeBenchmark {
@@ -43,7 +44,8 @@ public final class ClusterSizeBenchmark {
     private static final int MAX_SENDERS = 100;
     private static final int MAX_MESH_AT_FULL_RATE = 180;
     private static final int REST_SECONDS = 20;
-    private static final int WINDOW_SECONDS = 10;
+    private static final int MIN_IDLE_SECONDS = 60;
+    private static final int IDLE_DIGEST_SECONDS = 10;
     private static final int DELIVERIES = 9;
 
     private final Recording recording = new Recording();
@@ -81,7 +83,8 @@ public final class ClusterSizeBenchmark {
                 grapevine.publish();
                 grapevine.write();
             }
-            measureIdleCost(name, size, cluster);
+            int digestSeconds = system.equals(MESH) ? IDLE_DIGEST_SECONDS * IdleBudget.stretch(size - 1) : 0;
+            measureIdleCost(name, size, cluster, Math.max(MIN_IDLE_SECONDS, digestSeconds));
             for (int i = 0; i < DELIVERIES; i++) {
                 add(MESSAGE, name, cluster.publish().toMillis());
                 TimeUnit.SECONDS.sleep(1);
@@ -97,16 +100,14 @@ public final class ClusterSizeBenchmark {
         recording.write(arguments);
     }
 
-    private void measureIdleCost(String name, int size, MeasuredCluster cluster)
+    private void measureIdleCost(String name, int size, MeasuredCluster cluster, int seconds)
             throws IOException, InterruptedException {
         TimeUnit.SECONDS.sleep(REST_SECONDS);
-        for (int i = arguments.number("windows", 3); i > 0; i--) {
-            Duration cpu = cluster.cpuTime();
-            long packets = loopbackPackets();
-            TimeUnit.SECONDS.sleep(WINDOW_SECONDS);
-            add(CPU, name, cluster.cpuTime().minus(cpu).toNanos() / 1e7 / WINDOW_SECONDS);
-            add(PACKETS, name, (loopbackPackets() - packets) / (double) WINDOW_SECONDS / size);
-        }
+        Duration cpu = cluster.cpuTime();
+        long packets = loopbackPackets();
+        TimeUnit.SECONDS.sleep(seconds);
+        add(CPU, name, cluster.cpuTime().minus(cpu).toNanos() / 1e7 / seconds);
+        add(PACKETS, name, (loopbackPackets() - packets) / (double) seconds / size);
     }
 
     private static long loopbackPackets() throws IOException {
