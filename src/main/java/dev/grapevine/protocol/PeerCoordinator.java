@@ -220,7 +220,7 @@ final class PeerCoordinator implements RelayRouter.Listener {
         if (isGone) {
             cores.tailLoss.removed(origin, changed.status(), cores.overlay.isPartial(), now.nanos());
         }
-        if (changed.status() == MemberStatus.ALIVE && cores.health.isDown(origin)) {
+        if (changed.status() == MemberStatus.ALIVE && cores.health.isSuspected(origin)) {
             cores.overload.slow(origin, now.nanos());
         }
         cores.health.memberChanged(changed.member(), changed.status(), now);

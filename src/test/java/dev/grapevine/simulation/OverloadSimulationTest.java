@@ -11,6 +11,7 @@ import dev.grapevine.protocol.NodeSettings;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -78,6 +79,25 @@ class OverloadSimulationTest {
                     .isTrue();
             assertThat(cluster.node(0).members())
                     .noneMatch(member -> member.origin().equals(cluster.origin(19)));
+        });
+    }
+
+    @Test
+    void aHealedPartitionDoesNotSlowTheRemovalOfAFrozenMember() {
+        Seeds.run(NAME, TestScale.size(1, 20), seed -> {
+            SimulatedCluster cluster = settled(seed, 24, NodeSettings.defaults());
+            cluster.partition(
+                    IntStream.range(0, 14).boxed().collect(Collectors.toSet()),
+                    IntStream.range(14, 24).boxed().collect(Collectors.toSet()));
+            cluster.advance(Duration.ofSeconds(40));
+            cluster.heal();
+            cluster.awaitMembership(Duration.ofMinutes(1));
+            cluster.advance(Duration.ofSeconds(2));
+
+            cluster.stall(5, Duration.ofHours(1));
+
+            assertThat(cluster.runUntil(() -> cluster.node(0).members().size() == 23, Duration.ofSeconds(15)))
+                    .isTrue();
         });
     }
 

@@ -17,6 +17,9 @@ final class FlapHistory {
     /** Whether it is suspected or dead. Going from suspected to dead is not another failure. */
     boolean down;
 
+    /** Whether it is suspected, and not yet dead. */
+    boolean suspected;
+
     private final long[] failedAt = new long[MAX_FAILURES + 1];
     private final long[] lostAt = new long[MAX_FAILURES + 1];
     private int failures;

@@ -81,13 +81,17 @@ public final class HealthCore {
             FlapHistory failed = touch(member);
             failed.down = true;
             failed.recordFailure(now.nanos());
+            history = failed;
+        }
+        if (history != null) {
+            history.suspected = status == MemberStatus.SUSPECT;
         }
     }
 
-    /** Returns whether this run of a member was last reported as suspected or dead. */
-    public boolean isDown(Origin member) {
+    /** Returns whether this run of a member was last reported as suspected. */
+    public boolean isSuspected(Origin member) {
         FlapHistory history = watched.get(member.id());
-        return history != null && history.down && history.member.origin().equals(member);
+        return history != null && history.suspected && history.member.origin().equals(member);
     }
 
     /**

@@ -296,7 +296,9 @@ final class Prober {
         });
         for (Origin member : due) {
             soon.remove(member);
-            begin(member, step);
+            if (!needsRelaysToDial(member)) {
+                begin(member, step);
+            }
         }
         if (step.now() - nextPeriod < 0) {
             return;
@@ -326,6 +328,13 @@ final class Prober {
         } else {
             askOthers(sequence, probe, step);
         }
+    }
+
+    /** Overloaded relays of a partial view may lack the budget to dial, so the probe could accuse a healthy member. */
+    private boolean needsRelaysToDial(Origin target) {
+        MemberRecord record = table.peek(target);
+        boolean isAccused = record != null && record.accusation() != null;
+        return health.overload() > 0 && onlyNeighbours && !sender.isLinked(target) && !isAccused;
     }
 
     /** In an overload, a new member of a full mesh lacks links to the relays too. Those that it has reached probe it. */
