@@ -9,6 +9,7 @@ import dev.grapevine.runtime.store.StoreContext;
 import dev.grapevine.simulation.SimulationRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.test.util.ReflectionTestUtils;
@@ -21,7 +22,8 @@ final class LatestReadWorkload extends ReadLeaseWorkload {
     static final String PROMISE = "getLatest sees every completed write";
 
     /** The instances that had the value when the write completed, and how many ran. */
-    private record Write(Instance writer, int value, long began, long at, List<Instance> copies, int running) {}
+    private record Write(
+            Instance writer, int value, long began, long at, List<Instance> copies, List<Instance> running) {}
 
     private final List<Write> completed = new ArrayList<>();
     private int lastValue;
@@ -46,8 +48,7 @@ final class LatestReadWorkload extends ReadLeaseWorkload {
                     List<Instance> copies = running().stream()
                             .filter(other -> parse(map(other).get(writer.toString())) >= value)
                             .toList();
-                    completed.add(new Write(
-                            writer, value, began, now(), copies, running().size()));
+                    completed.add(new Write(writer, value, began, now(), copies, running()));
                     readEverywhere(random);
                 })
                 .cache();
@@ -83,11 +84,12 @@ final class LatestReadWorkload extends ReadLeaseWorkload {
                         () -> write.copies.stream().noneMatch(Instance::isRunning) && reader.readyAt > write.at),
                 unless(
                         "the writer was cut off from half of the cluster",
-                        () -> running().stream()
+                        () -> Stream.concat(write.running.stream(), running().stream())
+                                        .distinct()
                                         .filter(other -> !write.copies.contains(other)
                                                 && isSeparated(write.writer, other, write.began))
                                         .count()
-                                >= Math.max(2, (write.running + 1) / 2)),
+                                >= Math.max(2, (write.running.size() + 1) / 2)),
                 unless("the reader had lost a member with a copy", () -> write.copies.stream()
                         .anyMatch(
                                 copy -> reader.lacked(copy, now() - 300) && !timeline.isConnectedSince(write.began))));
