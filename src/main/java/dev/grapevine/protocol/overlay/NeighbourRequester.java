@@ -25,8 +25,6 @@ final class NeighbourRequester {
     /** The maximum number of requests in flight. Only a mass join comes near it. */
     static final int MAX_REQUESTS = 16;
 
-    private static final double NEARLY_FULL = 0.9;
-
     /** The timeout of an answer, which is lost only if frames are dropped. */
     private static final long ANSWER_NANOS = 2_000_000_000L;
 
@@ -108,18 +106,11 @@ final class NeighbourRequester {
         refused.clear();
     }
 
-    /**
-     * Records a failed request, and backs off once there are more than the active view's size in a row. A nearly full view
-     * waits for a shuffle interval instead: each request costs a handshake, and most other views are full.
-     */
+    /** Records a failed request, and backs off once there are more than the active view's size in a row. */
     void recordFailure(long now) {
         failures++;
         int beyond = failures - settings.activeView();
-        if (active.size() >= NEARLY_FULL * settings.activeView()) {
-            nextRequest = now + backoff.jittered(settings.shuffleInterval().toNanos());
-        } else {
-            nextRequest = beyond > 0 ? now + backoff.exponential(beyond) : now;
-        }
+        nextRequest = beyond > 0 ? now + backoff.exponential(beyond) : now;
     }
 
     /** Fails the requests that have timed out. */

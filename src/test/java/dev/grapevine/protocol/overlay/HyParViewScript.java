@@ -38,7 +38,7 @@ class HyParViewScript {
 
     final HyParView views = new HyParView(
             member(0),
-            settings(),
+            SMALL,
             new DialBackoff(OverlaySettings.DEFAULT, random),
             new ViewContext() {
                 @Override
@@ -75,10 +75,6 @@ class HyParViewScript {
                 }
             },
             random);
-
-    ViewSettings settings() {
-        return SMALL;
-    }
 
     static Origin member(int number) {
         return new Origin(new MemberId(0, number), 1);
