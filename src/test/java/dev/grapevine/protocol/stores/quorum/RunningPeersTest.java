@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 class RunningPeersTest {
 
     private static final Time NOW = new Time(0, 0);
+    private static final List<MemberStatus> STATUSES = List.of(MemberStatus.values());
 
     /** Four members, with three runs each. */
     private static final List<Origin> RUNS = IntStream.range(0, 12)
@@ -40,7 +41,7 @@ class RunningPeersTest {
                     peers.add(peer);
                     expected.add(peer);
                 } else {
-                    MemberStatus status = MemberStatus.values()[random.nextInt(MemberStatus.values().length)];
+                    MemberStatus status = STATUSES.get(random.nextInt(STATUSES.size()));
                     writers.memberChanged(peer, status);
                     dead.memberChanged(peer, status, NOW);
                 }
