@@ -1,5 +1,6 @@
 package dev.grapevine.limit;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Await;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.test.util.ReflectionTestUtils;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -44,6 +46,14 @@ class RateLimiterLoopbackTest {
                 .expectNext(expected)
                 .expectComplete()
                 .verify(Await.PATIENCE.multipliedBy(3));
+    }
+
+    private long unsentBuckets(int member) {
+        Object runtime = requireNonNull(ReflectionTestUtils.getField(cluster.node(member), "buckets"));
+        List<Object> routers = requireNonNull(ReflectionTestUtils.invokeMethod(runtime, "opened"));
+        return routers.stream()
+                .mapToLong(router -> requireNonNull(ReflectionTestUtils.<Long>invokeMethod(router, "unsentBuckets")))
+                .sum();
     }
 
     @Test
@@ -91,6 +101,9 @@ class RateLimiterLoopbackTest {
     void anOperationThatBlocksDoesNotStallTheEventLoop() {
         List<RateLimiter> limiters = open(1);
         assertGranted(Flux.range(0, 30).flatMap(key -> limiters.get(0).tryAcquire("key" + key)), 30);
+        // A blocked member counts as paused, so a permit that it has not yet copied may be granted again.
+        Await.until("every bucket has its second copy", () -> IntStream.range(0, 3)
+                .allMatch(member -> unsentBuckets(member) == 0));
         Sinks.Empty<Void> isBlocking = Sinks.empty();
         CompletableFuture<byte[]> release = new CompletableFuture<>();
         BucketStore store = cluster.node(1).bucketStore("slow", (bucket, command) -> {
