@@ -114,11 +114,7 @@ final class RateLimitWorkload extends Workload {
                 unless("a member failed just after the grant", () -> failedJustAfter(first) || failedJustAfter(grant)),
                 unlessCutOffSince(since),
                 unless("a starved member answered and copied too late", () -> timeline.had(Fault.Kind.STARVE, since)),
-                unless(
-                        "partial views had yet to list a new member's limiter",
-                        () -> run.hasPartialViews()
-                                && timeline.instances.stream()
-                                        .anyMatch(other -> Math.abs(other.readyAt - since) < 1_000)),
+                unless("gossip had yet to spread a new limiter", () -> wasNew(first) && wasNew(grant)),
                 unless("its caller was rejoining", () -> wasRejoining(first) || wasRejoining(grant)),
                 unless("its caller had slept through a start", () -> hadMissedStart(first) || hadMissedStart(grant)),
                 unlessBothCopiesFailedSince(since),
@@ -133,6 +129,13 @@ final class RateLimitWorkload extends Workload {
     /** The reply of a paused owner can still be on its way, so the failure may precede the end of the call. */
     private boolean failedJustAfter(Grant grant) {
         return downtimes().stream().anyMatch(down -> grant.began <= down.from && down.from <= grant.at + LAG);
+    }
+
+    /** In partial-view mode, a member learns of the limiters beyond its neighbours by gossip. */
+    private boolean wasNew(Grant grant) {
+        return run.hasPartialViews()
+                && timeline.instances.stream()
+                        .anyMatch(other -> other.readyAt <= grant.at && grant.at - other.readyAt < 200);
     }
 
     /** A member that was declared dead in a long pause may need more than a second to link to a peer again. */

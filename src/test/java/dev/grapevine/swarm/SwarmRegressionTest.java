@@ -30,6 +30,7 @@ import static dev.grapevine.swarm.Feature.LOW_MAX_PEERS;
 import static dev.grapevine.swarm.Feature.MAPS;
 import static dev.grapevine.swarm.Feature.OLD_CLUSTER;
 import static dev.grapevine.swarm.Feature.ONE_SEED;
+import static dev.grapevine.swarm.Feature.RATE_LIMITS;
 import static dev.grapevine.swarm.Feature.REQUESTS;
 import static dev.grapevine.swarm.Feature.STABLE_IDS;
 import static dev.grapevine.swarm.Feature.STORAGE;
@@ -237,6 +238,11 @@ class SwarmRegressionTest {
                 .fault(FORGET_CONNECTIONS, 19229, 0, 0)
                 .fault(DEPLOY, 10358, 0, 3)
                 .fault(PARTITION, 21212, 12500, 3));
+    }
+
+    @Test
+    void aRateLimitHoldsWhenBothEndsHaveReleasedTheLinkToItsOwner() {
+        verify(plan(2003712L, 6, LOW_MAX_PEERS, RATE_LIMITS).fault(PARTITION, 26077, 20723, 1, 2, 3, 4, 5));
     }
 
     private static void verify(Plan plan) {

@@ -22,6 +22,9 @@ final class OpenLink {
 
     long releasedAt;
 
+    /** Whether a call has needed it since the release, so its peer is dialled as soon as it has closed. */
+    boolean isDemanded;
+
     /** Whether the peer has left the cluster and has yet to stop. */
     boolean isDeparting;
 

@@ -223,6 +223,25 @@ class PartialViewTest {
     }
 
     @Test
+    void releasesThatCrossCloseTheLinkImmediately() {
+        Member other = someoneBut(viewOf20());
+        assertThat(run(10_200)).contains(says(other, new Release()));
+
+        assertThat(hears(other, new Release())).containsExactly(new Effect.Close(other.origin()));
+    }
+
+    @Test
+    void demandForAReleasedLinkDialsAsSoonAsItHasClosed() {
+        Member other = someoneBut(viewOf20());
+        assertThat(run(10_200)).contains(says(other, new Release()));
+
+        core.demand(other.origin(), now(), effects::add);
+
+        assertThat(taken()).isEmpty();
+        assertThat(linkDown(other, LinkLoss.LOST)).containsExactly(dial(other));
+    }
+
+    @Test
     void aNeighbourThatReleasesItsLinkIsReplacedAtOnce() {
         List<Member> held = viewOf20();
         List<Effect> effects = hears(held.get(0), new Release());
