@@ -1,7 +1,7 @@
 package dev.grapevine.protocol.overlay;
 
 import dev.grapevine.protocol.peer.ClusterView;
-import dev.grapevine.protocol.peer.RepairBudget;
+import dev.grapevine.protocol.peer.RepairThrottle;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import java.util.Comparator;
@@ -17,7 +17,7 @@ final class DialQueue {
     private static final int REPAIRS_PER_SECOND = 32;
 
     private final ClusterView cluster;
-    private final RepairBudget repairs;
+    private final RepairThrottle repairs;
     private final int maxDials;
     private final DialTargets targets;
     private final OpenLinks links;
@@ -37,7 +37,7 @@ final class DialQueue {
             LostMembers lost,
             PartialView view) {
         this.cluster = cluster;
-        this.repairs = new RepairBudget(cluster, REPAIRS_PER_SECOND);
+        this.repairs = new RepairThrottle(cluster, REPAIRS_PER_SECOND);
         this.maxDials = maxDials;
         this.targets = targets;
         this.links = links;

@@ -110,9 +110,8 @@ final class SimulatedLink implements Link, ConnectionListener {
         if (granted || waiting < inboxLimit) {
             waiting++;
             Sinks.EmitResult result = inbox.tryEmitNext(new Arrived(lane, frames, bytes, granted));
-            if (result
-                    != Sinks.EmitResult
-                            .FAIL_CANCELLED) { // a starved node closes its links long after it stopped reading
+            // A starved node closes its links long after it stopped reading.
+            if (result != Sinks.EmitResult.FAIL_CANCELLED) {
                 result.orThrow();
             }
         }

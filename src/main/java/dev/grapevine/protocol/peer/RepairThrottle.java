@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * Limits the rate of one kind of repair across all of a member's links. It allows a burst of one second's worth, and
  * halves the rate with each {@linkplain ClusterView#overload level of overload}.
  */
-public final class RepairBudget {
+public final class RepairThrottle {
 
     private static final long SECOND_NANOS = 1_000_000_000L;
 
@@ -14,7 +14,7 @@ public final class RepairBudget {
     private final long costNanos;
     private @Nullable Long paidAt;
 
-    public RepairBudget(ClusterView cluster, int perSecond) {
+    public RepairThrottle(ClusterView cluster, int perSecond) {
         this.cluster = cluster;
         this.costNanos = SECOND_NANOS / perSecond;
     }
