@@ -50,7 +50,6 @@ public final class BenchmarkReport {
     private final Recording eight = read("messages-8");
     private final Recording calls = read("calls");
     private final Recording maps = read("maps");
-    private final Recording hazelcast = read("maps-hazelcast");
 
     private BenchmarkReport() {}
 
@@ -150,7 +149,6 @@ public final class BenchmarkReport {
         replace(SUMMARY, "three", byPeer("Three processes", ofThree));
         replace(SUMMARY, "eight", byPeer("Eight processes", ofEight));
         replace(SUMMARY, "maps", byPeer("10,000 writes", ofMaps));
-        replace(SUMMARY, "hazelcast", byPeer("2,000 writes", writes(hazelcast, "Hazelcast")));
         List<List<String>> rows = new ArrayList<>(List.of(List.of("Three processes", "Other system", "Ratio")));
         ofCalls.forEach(each -> each.peers().forEach(peer -> rows.add(List.of(each.label(), peer, each.cell(peer)))));
         replace(SUMMARY, "calls", rows);
