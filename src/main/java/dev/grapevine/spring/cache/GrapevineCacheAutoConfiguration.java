@@ -5,6 +5,7 @@ import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.support.DaemonPools;
+import dev.grapevine.spring.support.GrapevineEvictionProperties;
 import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.PendingSends;

@@ -75,7 +75,7 @@ public class GrapevineHandlersAutoConfiguration {
         List<String> seeds = PropertyText.list(
                 connection.getIfAvailable(() -> properties::seeds).getSeeds());
         boolean isLocal = seeds.contains(GrapevineBuilder.LOCAL_SEED); // without production's instances
-        boolean isMajority = rule.isEmpty() ? !isLocal && hasExpectedMembers(grapevine) : rule.equals("majority");
+        boolean isMajority = rule.isEmpty() ? !isLocal && node.quorum().isPresent() : rule.equals("majority");
         Leases leases = grapevine.leases(isMajority ? Replicas.majority() : Replicas.all());
         LoggerFactory.getLogger(GrapevineHandlersAutoConfiguration.class)
                 .info(
@@ -88,15 +88,6 @@ public class GrapevineHandlersAutoConfiguration {
             detector.watch();
         }
         return new LeaseConfigurer(context.getEnvironment()).apply(leases); // also for the application's own node
-    }
-
-    /** Asks the node, because a customizer may have set the number. */
-    private static boolean hasExpectedMembers(Grapevine grapevine) {
-        try {
-            return grapevine.currentQuorum().expected() > 0;
-        } catch (IllegalStateException notSet) {
-            return false;
-        }
     }
 
     @Bean

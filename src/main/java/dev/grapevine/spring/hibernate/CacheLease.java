@@ -7,6 +7,7 @@ import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.membership.Quorum;
 import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.protocol.peer.ReadLease.Term;
 import dev.grapevine.protocol.step.JoinState;
@@ -204,11 +205,8 @@ final class CacheLease {
                 || node.currentHealth().isolated()) {
             return "it reaches no other member";
         }
-        try {
-            return node.currentQuorum().isMajority() ? null : "it lacks a majority of grapevine.expected-members";
-        } catch (IllegalStateException noExpectedMembers) {
-            return null;
-        }
+        boolean hasMajority = managed.quorum().map(Quorum::isMajority).orElse(true);
+        return hasMajority ? null : "it lacks a majority of grapevine.expected-members";
     }
 
     /** Empty for a member that offers neither the current service nor the previous one. */

@@ -1,15 +1,14 @@
 package dev.grapevine.spring.hibernate;
 
 import dev.grapevine.cache.SharedCaches;
-import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.cache.GrapevineCacheAutoConfiguration;
 import dev.grapevine.spring.support.DaemonPools;
+import dev.grapevine.spring.support.GrapevineEvictionProperties;
 import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.OnFeatureEnabled;
-import dev.grapevine.spring.support.UnquotingBindHandler;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
@@ -36,7 +35,7 @@ import reactor.core.scheduler.Scheduler;
 /** Auto-configures Hibernate's second-level cache. */
 @AutoConfiguration(after = GrapevineCacheAutoConfiguration.class)
 @Conditional({OnEnabled.class, GrapevineHibernateAutoConfiguration.OnHibernate.class})
-@EnableConfigurationProperties(GrapevineHibernateProperties.class)
+@EnableConfigurationProperties({GrapevineHibernateProperties.class, GrapevineEvictionProperties.class})
 @Import({DaemonPools.class, ManagedNode.class})
 class GrapevineHibernateAutoConfiguration {
 
@@ -45,16 +44,15 @@ class GrapevineHibernateAutoConfiguration {
             ManagedNode node,
             SharedCaches caches,
             GrapevineHibernateProperties properties,
+            GrapevineEvictionProperties eviction,
             @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> scheduler,
             DaemonPools pools,
             ApplicationContext context) {
         checkVersion(Version.getVersionString());
         Scheduler clock = scheduler.getIfAvailable(() -> pools.scheduler("grapevine-hibernate-", 1));
         boolean isSimulated = context.containsBean("grapevineSimulatedNode");
-        Duration wait = UnquotingBindHandler.bind(context.getEnvironment(), "grapevine.eviction-wait", Duration.class)
-                .orElseGet(() -> ReadLease.LENGTH);
-        ChangeTracker tracker = new ChangeTracker(
-                node.grapevine(), caches, isSimulated ? Duration.ZERO : wait, properties.replicaLag(), clock);
+        Duration wait = isSimulated ? Duration.ZERO : eviction.evictionWait();
+        ChangeTracker tracker = new ChangeTracker(node.grapevine(), caches, wait, properties.replicaLag(), clock);
         CacheLease lease = new CacheLease(node, caches, tracker, properties.checkMembers(), isSimulated);
         return new HibernateCache(tracker, lease, properties);
     }

@@ -89,7 +89,7 @@ class GrapevineSessionAutoConfiguration {
                         ? properties.maxSize().toBytes()
                         : stateBudget(context.getEnvironment()) / 3,
                 Objects.requireNonNullElse(properties.requireMajority(), !NetworkCheck.isLocal(cluster))
-                        ? majority(node.grapevine())
+                        ? majority(node)
                         : 1,
                 () -> clock.now(TimeUnit.MILLISECONDS));
     }
@@ -100,12 +100,10 @@ class GrapevineSessionAutoConfiguration {
                 .orElseGet(() -> Runtime.getRuntime().maxMemory() / 4 * 3);
     }
 
-    private static int majority(Grapevine node) {
-        try {
-            return LeasedReader.minMembers(node.currentQuorum().expected());
-        } catch (IllegalStateException noExpectedMembers) {
-            return 1;
-        }
+    private static int majority(ManagedNode node) {
+        return node.quorum()
+                .map(quorum -> LeasedReader.minMembers(quorum.expected()))
+                .orElse(1);
     }
 
     @Bean

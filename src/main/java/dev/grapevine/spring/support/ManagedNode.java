@@ -1,7 +1,9 @@
 package dev.grapevine.spring.support;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.membership.Quorum;
 import dev.grapevine.protocol.step.JoinState;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,18 @@ public final class ManagedNode {
 
     public boolean isMock() {
         return isMock;
+    }
+
+    /**
+     * Returns the current quorum, or nothing if {@code expectedMembers} is not set. It asks the node rather than the
+     * properties, because a customizer may have set the number.
+     */
+    public Optional<Quorum> quorum() {
+        try {
+            return Optional.of(grapevine.currentQuorum());
+        } catch (IllegalStateException noExpectedMembers) {
+            return Optional.empty();
+        }
     }
 
     /** Defers a step of the node's lifecycle, which a mock skips. */

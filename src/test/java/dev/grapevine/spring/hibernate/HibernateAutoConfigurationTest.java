@@ -137,6 +137,21 @@ class HibernateAutoConfigurationTest {
                         .hasStackTraceContaining("region-max-entries.com.example.Country must be at least 0"));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"2s", "\"2s\""})
+    void evictionWaitSetsTheLeaseLength(String wait) {
+        enabled.withPropertyValues("grapevine.eviction-wait=" + wait)
+                .run(context -> assertThat(context.getBean(HibernateCache.class).tracker.leaseLength)
+                        .isEqualTo(Duration.ofSeconds(2)));
+    }
+
+    @Test
+    void negativeEvictionWaitFailsTheStart() {
+        enabled.withPropertyValues("grapevine.eviction-wait=-1s").run(context -> assertThat(context)
+                .getFailure()
+                .hasStackTraceContaining("grapevine.eviction-wait must not be negative"));
+    }
+
     @Test
     void anotherMajorVersionOfHibernateIsRefused() {
         GrapevineHibernateAutoConfiguration.checkVersion("7.4.15.Final");

@@ -1,4 +1,4 @@
-package dev.grapevine.spring.cache;
+package dev.grapevine.spring.support;
 
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
@@ -13,9 +13,10 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  */
 @NullMarked
 @ConfigurationProperties("grapevine")
-record GrapevineEvictionProperties(@DefaultValue("250ms") Duration evictionWait) {
+public record GrapevineEvictionProperties(
+        @DefaultValue("250ms") Duration evictionWait) {
 
-    GrapevineEvictionProperties {
+    public GrapevineEvictionProperties {
         if (evictionWait.isNegative()) {
             throw new IllegalArgumentException(
                     "grapevine.eviction-wait must not be negative, but was " + evictionWait.toMillis() + "ms");
