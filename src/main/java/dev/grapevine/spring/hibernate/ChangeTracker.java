@@ -37,11 +37,33 @@ import reactor.core.scheduler.Scheduler;
 import reactor.util.context.Context;
 
 /**
- * Carries this instance's changes to every member's {@link SlotTable}.
+ * Invalidates Hibernate's cache on all instances when a transaction on this instance changes the database.
  *
- * <p>Before the database commits, a transaction locks its slots, and waits as the {@link ReadLease} demands. Afterwards it
- * publishes them as evictions and unlocks them, without waiting. A member that was skipped learns the one or the other
- * when it renews its lease: the reply has the writer's locks, and then its latest eviction.
+ * <p><b>Design.</b> Cached values never cross the network. Each instance hashes its cache keys to the slots of a {@link
+ * SlotTable}, and serves a value only if its slot is unlocked and has not changed since the value was loaded. A
+ * transaction takes two steps. Before the database commits, {@link #lock} sends its slots to the peers and waits for
+ * them to confirm. Afterwards, {@link #commit} marks the slots as changed, publishes them as evictions of a {@link
+ * SharedCache}, and unlocks them. The second step normally does not wait, since a peer that still has the lock reads
+ * from the database.
+ *
+ * <p><b>Invariants.</b> These keep every instance from serving the old value once the database has committed:
+ *
+ * <ul>
+ *   <li>The first step continues without a peer only if that peer holds no {@link ReadLease} from this instance. The
+ *       peer must renew its lease before it uses its cache again. {@link CacheLease} answers the renewal with this
+ *       instance's locks and its latest eviction, so the peer learns of the change from one or the other.
+ *   <li>A slot is locked before the wait begins, and its eviction is published before it is unlocked. An answer to a
+ *       renewal therefore cannot miss both.
+ * </ul>
+ *
+ * <p>If a change was not locked before its commit, or its lock has expired, the second step locks it and waits. Other
+ * instances can then serve the old value until that step returns. The guarantee also lapses if nothing waits, which is
+ * the case with {@code grapevine.eviction-wait=0} and after the node has stopped.
+ *
+ * <p><b>Threads.</b> This class is thread-safe and has no mutex of its own. {@code SlotTable}, {@link WriterTable} and
+ * {@link PeerConfirmer} each synchronize their state. Both steps run on the transaction's thread. Each wait blocks that
+ * thread for at most twice the eviction wait, and holds no mutex. The scheduler sends an unlock that no later lock
+ * message has carried. Evictions from peers arrive on the threads of {@link SharedCaches}.
  */
 final class ChangeTracker {
 

@@ -36,7 +36,33 @@ import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 import reactor.util.context.Context;
 
-/** Loads, saves and deletes sessions in a replicated map, within a byte limit. Both repositories delegate to it. */
+/**
+ * Loads, saves and deletes HTTP sessions for the servlet repository and the reactive one.
+ *
+ * <p><b>Design.</b> Every member holds all sessions in one {@link ReplicatedMap}. An entry is a {@link SessionFamily},
+ * which is one session under all of its ids. A login, an id change or a logout is therefore a single write. A save
+ * applies only the request's changes to the current entry, and {@link SessionFamily#merge} resolves concurrent saves on
+ * different members. Reads use {@code getLatest}, which answers from the local replica while this member holds a {@link
+ * ReadLease}. A cluster that is too large for links between all members has no leases, so each read there asks peers.
+ *
+ * <p><b>Invariants.</b>
+ *
+ * <ul>
+ *   <li>A request sees every save that completed before it, on any member, within the limits that {@code ReadLease}
+ *       states for partitions. Access times are the exception: their writes do not wait for other members.
+ *   <li>A session is reported as absent only after this member has caught up with its peers, because Spring then
+ *       discards the cookie. If the member cannot catch up, the request fails with 503.
+ *   <li>A save never revives a session that has ended since it was loaded. A logout or deletion wins every merge with
+ *       earlier state.
+ *   <li>Only anonymous sessions are evicted to stay within the byte limit. If logins fill the limit, new sessions and
+ *       growth are refused, but a logout is not.
+ * </ul>
+ *
+ * <p><b>Threads.</b> This class is thread-safe, never blocks, and has no lock of its own. The map's {@code update} makes
+ * each change of an entry atomic on this member. {@link SessionIndex} and {@link SessionTracker} are derived from the
+ * replica. They are refreshed after each local write, on the delivery thread that watches the map, and by the expiry
+ * timer. Each of them reads the entry again under its own lock, so an older value never replaces a newer one.
+ */
 final class SessionStore implements HealthDetails {
 
     static final String MAP = "spring.sessions";
