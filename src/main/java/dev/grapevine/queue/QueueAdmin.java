@@ -29,6 +29,17 @@ public interface QueueAdmin {
     Mono<Boolean> retry(String id);
 
     /**
+     * Ends the delay or the backoff of a job, which keeps its count of attempts. A delayed job with a key follows the
+     * jobs of that key that are already due.
+     *
+     * @param id the id of the job
+     * @return a {@code Mono} that emits whether the job was delayed or retrying, and fails as {@link #cancel} does
+     */
+    default Mono<Boolean> runNow(String id) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support runNow");
+    }
+
+    /**
      * Deletes a dead letter.
      *
      * @param id the id of the job

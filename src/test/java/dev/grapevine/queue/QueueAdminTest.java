@@ -1,12 +1,14 @@
 package dev.grapevine.queue;
 
 import static java.time.Duration.ofHours;
+import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.queue.JobInfo.State;
+import java.net.UnknownHostException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.NullMarked;
@@ -22,6 +24,8 @@ class QueueAdminTest {
 
     private static final QueueOptions<String> ONCE =
             QueueOptions.<String>defaults().withMaxAttempts(1);
+
+    private static final QueueOptions<String> HOURLY = ONCE.withMaxAttempts(2).withBackoff(ofHours(1), ofHours(1));
 
     private final JobCluster jobs = new JobCluster(3);
     private final QueueAdmin admin = jobs.cluster.node(2).queueAdmin("mails");
@@ -114,6 +118,92 @@ class QueueAdminTest {
         jobs.settle(0);
 
         assertThat(list(State.DEAD).get(0).error()).endsWith("x".repeat(300));
+    }
+
+    @Test
+    void aShortenedErrorKeepsTheRootCause() {
+        jobs.work(job -> Mono.error(new IllegalStateException("x".repeat(300), new UnknownHostException("smtp"))), 1);
+        enqueue("mail", HOURLY, JobOptions.defaults());
+        jobs.cluster.advance(ofSeconds(1));
+
+        assertThat(list(State.RETRYING).get(0).error())
+                .hasSize(120)
+                .startsWith("IllegalStateException: xxx")
+                .endsWith("...; caused by UnknownHostException: smtp");
+    }
+
+    @Test
+    void runNowEndsABackoffAndKeepsTheAttemptsAndTheOrderOfTheKey() {
+        jobs.work(job -> isDown.get() ? Mono.error(new IllegalStateException("down")) : Mono.empty(), 1);
+        enqueue("first", HOURLY.withKey(job -> "same"), JobOptions.defaults());
+        enqueue("second", HOURLY.withKey(job -> "same"), JobOptions.defaults());
+        jobs.cluster.advance(ofSeconds(1));
+        isDown.set(false);
+
+        assertThat(jobs.await(admin.runNow("second"))).isFalse();
+        assertThat(jobs.await(admin.runNow("first"))).isTrue();
+        jobs.cluster.advance(ofSeconds(1));
+
+        assertThat(jobs.runs)
+                .extracting(run -> run.job().value() + " " + run.job().attempt())
+                .containsExactly("to first 1", "to first 2", "to second 1");
+    }
+
+    @Test
+    void runNowStartsADelayedJobAfterTheDueJobsOfItsKeyAndBeforeTheDelayedOnes() {
+        QueueOptions<String> keyed = ONCE.withKey(job -> "same");
+        jobs.work(ofSeconds(5), 1);
+        enqueue("soon", keyed, JobOptions.defaults().withDelay(ofHours(1)));
+        enqueue("late", keyed, JobOptions.defaults().withDelay(ofHours(2)));
+        enqueue("running", keyed, JobOptions.defaults());
+        enqueue("due", keyed, JobOptions.defaults());
+
+        assertThat(jobs.await(admin.runNow("late"))).isTrue();
+        enqueue("next", keyed, JobOptions.defaults());
+        jobs.cluster.advance(ofSeconds(12));
+        assertThat(jobs.started()).containsExactly("to running", "to due", "to late");
+
+        jobs.cluster.advance(ofSeconds(30));
+        assertThat(jobs.done).containsExactly("to running", "to due", "to late", "to next");
+        assertThat(list(State.DELAYED)).extracting(JobInfo::id).containsExactly("soon");
+    }
+
+    @Test
+    void runNowStartsAJobWhoseEnqueuerHasCrashed() {
+        jobs.work(job -> Mono.empty(), 1, 2);
+        enqueue("later", ONCE, JobOptions.defaults().withDelay(ofHours(1)));
+        jobs.cluster.crash(0);
+        jobs.cluster.advance(ofSeconds(30));
+
+        assertThat(jobs.await(admin.runNow("later"))).isTrue();
+        jobs.cluster.advance(ofSeconds(10));
+
+        assertThat(jobs.started()).containsExactly("to later");
+    }
+
+    @Test
+    void runNowOnAllMembersAroundTheDueTimeRunsEachJobOnce() {
+        jobs.work(ofMillis(20), 0, 1, 2);
+        for (int lead = 0; lead < 40; lead++) {
+            String id = "job-" + lead;
+            enqueue(id, lead % 2 == 0 ? ONCE : ONCE.withKey(job -> "same"), JobOptions.defaults().withDelay(ofSeconds(1)));
+            jobs.cluster.advance(ofMillis(1_000 - lead));
+            jobs.await(Flux.range(0, 3)
+                    .flatMap(member -> jobs.cluster.node(member).queueAdmin("mails").runNow(id))
+                    .count());
+        }
+        jobs.settle(0);
+
+        assertThat(jobs.started()).hasSize(40).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void runNowLeavesDeadAndUnknownJobsAlone() {
+        kill(1);
+
+        assertThat(jobs.await(admin.runNow(list(State.DEAD).get(0).id()))).isFalse();
+        assertThat(jobs.await(admin.runNow("unknown"))).isFalse();
+        assertThat(list(State.DEAD)).hasSize(1);
     }
 
     @Test

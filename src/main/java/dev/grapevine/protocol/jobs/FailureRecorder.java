@@ -60,8 +60,20 @@ final class FailureRecorder {
             dueAt = departures.resumeAt();
             out.postponed(entry.queue.name.name(), JobFormat.idOf(entry.key), dueAt - now);
         }
-        String brief = error.length() <= BRIEF_CHARS ? error : error.substring(0, BRIEF_CHARS - 3) + "...";
-        table.update(entry, state.after(history, JobState.Phase.QUEUED, index.self, dueAt, brief));
+        table.update(entry, state.after(history, JobState.Phase.QUEUED, index.self, dueAt, brief(error)));
+    }
+
+    /** Keeps the root cause, which ends the description. */
+    private static String brief(String error) {
+        int causeAt = error.lastIndexOf("; caused by ");
+        String cause = causeAt < 0 ? "" : error.substring(causeAt);
+        String outer = error.substring(0, error.length() - cause.length());
+        outer = shorten(outer, Math.max(BRIEF_CHARS / 4, BRIEF_CHARS - cause.length()));
+        return shorten(outer + cause, BRIEF_CHARS);
+    }
+
+    private static String shorten(String text, int limit) {
+        return text.length() <= limit ? text : text.substring(0, limit - 3) + "...";
     }
 
     private static String reason(JobPolicy.History history, Cause cause, String error) {

@@ -145,7 +145,8 @@ public final class JobCore {
     public void enqueue(Bytes key, NewJob job, long replaced, long wallMillis) {
         JobEntry existing = index.get(key);
         long serial = JobIds.unique(index.self, ++lastSerial);
-        StoredJob stored = new StoredJob(index.self, serial, index.nextPosition(key, job), wallMillis, job);
+        long position = index.nextPosition(key, job.orderKey(), job.delay());
+        StoredJob stored = new StoredJob(index.self, serial, position, wallMillis, job);
         if (existing == null || existing.state.isDead() || existing.state.serial() == replaced) {
             holdKey(existing);
             table.add(key, stored);
@@ -190,6 +191,20 @@ public final class JobCore {
         job = new NewJob(
                 true, 0, job.orderKey(), job.bulk(), job.policy(), job.retention(), job.headers(), job.payload());
         enqueue(key, job, 0, index.now().wallMillis());
+        return true;
+    }
+
+    /** Makes a job due, and returns whether it was not. It keeps its owner, so no second member starts it. */
+    public boolean runNow(Bytes key) {
+        JobEntry entry = index.get(key);
+        if (entry == null || entry.state.isDead() || entry.lane != null) {
+            return false;
+        }
+        long position = entry.state.position();
+        if (entry.state.phase() == JobState.Phase.PENDING) { // its position is its due time
+            position = Math.min(position, index.nextPosition(key, entry.orderKey, 0));
+        }
+        table.update(entry, entry.state.dueAt(index.now().wallMillis(), position));
         return true;
     }
 

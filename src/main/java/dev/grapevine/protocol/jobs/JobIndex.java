@@ -90,11 +90,10 @@ final class JobIndex {
     }
 
     /** Returns the position of a new job. Those of one millisecond ascend; a clock that was set back is followed. */
-    long nextPosition(Bytes key, NewJob job) {
+    long nextPosition(Bytes key, @Nullable Long orderKey, long delayMillis) {
         long micros = now.wallMillis() * 1_000;
         lastPosition = lastPosition - micros < 1_000_000 ? Math.max(lastPosition + 1, micros) : micros;
-        long position = lastPosition + job.delay() * 1_000;
-        Long orderKey = job.orderKey();
+        long position = lastPosition + delayMillis * 1_000;
         QueueIndex queue = orderKey == null ? null : queues.get(JobFormat.queueOf(key));
         return orderKey == null || queue == null ? position : Math.max(position, queue.lastPosition(orderKey) + 1);
     }

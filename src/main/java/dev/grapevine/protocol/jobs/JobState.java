@@ -61,6 +61,10 @@ record JobState(
         return new JobState(next, by, serial, position, time, attempts, failures, crashes, "", departures);
     }
 
+    JobState dueAt(long at, long newPosition) {
+        return new JobState(phase, owner, serial, newPosition, at, attempts, failures, crashes, "", departures);
+    }
+
     JobState after(JobPolicy.History ended, Phase next, Origin by, long at, String failure) {
         return new JobState(
                 next,

@@ -35,6 +35,11 @@ record DefaultQueueAdmin(CallContext context, Supplier<JobLoop> loop, CallName n
     }
 
     @Override
+    public Mono<Boolean> runNow(String id) {
+        return change(id, JobCore::runNow);
+    }
+
+    @Override
     public Mono<Boolean> drop(String id) {
         return change(id, (core, key) -> core.remove(key, true));
     }

@@ -22,6 +22,11 @@ record RestartableQueueAdmin(NodeScoped<QueueAdmin> admin) implements QueueAdmin
     }
 
     @Override
+    public Mono<Boolean> runNow(String id) {
+        return admin.get().runNow(id);
+    }
+
+    @Override
     public Mono<Boolean> drop(String id) {
         return admin.get().drop(id);
     }
