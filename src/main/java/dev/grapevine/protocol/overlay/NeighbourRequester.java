@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * Repairs the active view (HyParView, DSN 2007, section 4.3) by sending one request per missing neighbour to members of
  * the passive view, concurrently. The first requests after a loss are immediate, and later ones back off while none is
  * accepted. An unreachable member is removed from the passive view, and one that refuses is not asked again before the
- * next shuffle. When no candidate is left, the passive view is refilled with random present members.
+ * next shuffle, unless all have refused and several neighbours are missing. When no candidate is left, the passive view
+ * is refilled with random present members.
  */
 final class NeighbourRequester {
 
@@ -146,7 +147,11 @@ final class NeighbourRequester {
         while (active.requests() < wanted) {
             Origin candidate = candidate(notNow);
             if (candidate == null) {
-                nextRequest = now + (notNow.isEmpty() ? backoff.slow() : backoff.exponential(1));
+                boolean asksAgain = lacksSeveral() && !refused.isEmpty();
+                if (asksAgain) {
+                    refused.clear();
+                }
+                nextRequest = now + (notNow.isEmpty() && !asksAgain ? backoff.slow() : backoff.exponential(1));
                 return;
             }
             Address address = context.addressOf(candidate);
@@ -234,7 +239,11 @@ final class NeighbourRequester {
      * is no reason to insist, or each evicted member would evict another.
      */
     private boolean mayBeIsolated() {
-        return active.size() == 0 || (failures >= settings.activeView() && active.size() < settings.activeView() - 1);
+        return active.size() == 0 || (failures >= settings.activeView() && lacksSeveral());
+    }
+
+    private boolean lacksSeveral() {
+        return active.size() < settings.activeView() - 1;
     }
 
     private static void send(Origin peer, OverlayFrame frame, Effects out) {
