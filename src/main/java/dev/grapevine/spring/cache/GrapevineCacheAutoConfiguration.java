@@ -121,6 +121,10 @@ public class GrapevineCacheAutoConfiguration {
                 TransactionTracker transactions,
                 DaemonPools pools,
                 @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
+            if (eviction.evictionWait().isNegative()) {
+                throw new IllegalArgumentException("grapevine.eviction-wait must not be negative, but was "
+                        + eviction.evictionWait().toMillis() + "ms");
+            }
             Scheduler timer = application.getIfAvailable(() -> threads(pools));
             // A simulated node makes no progress while a caller waits for it.
             Duration wait = beans.containsBean("grapevineSimulatedNode") ? Duration.ZERO : eviction.evictionWait();

@@ -14,12 +14,4 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 @NullMarked
 @ConfigurationProperties("grapevine")
 public record GrapevineEvictionProperties(
-        @DefaultValue("250ms") Duration evictionWait) {
-
-    public GrapevineEvictionProperties {
-        if (evictionWait.isNegative()) {
-            throw new IllegalArgumentException(
-                    "grapevine.eviction-wait must not be negative, but was " + evictionWait.toMillis() + "ms");
-        }
-    }
-}
+        @DefaultValue("250ms") Duration evictionWait) {}

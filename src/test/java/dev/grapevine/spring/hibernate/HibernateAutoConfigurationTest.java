@@ -146,10 +146,9 @@ class HibernateAutoConfigurationTest {
     }
 
     @Test
-    void negativeEvictionWaitFailsTheStart() {
-        enabled.withPropertyValues("grapevine.eviction-wait=-1s").run(context -> assertThat(context)
-                .getFailure()
-                .hasStackTraceContaining("grapevine.eviction-wait must not be negative"));
+    void negativeEvictionWaitStillStarts() {
+        enabled.withPropertyValues("grapevine.eviction-wait=-1s")
+                .run(context -> assertThat(context).hasNotFailed());
     }
 
     @Test
