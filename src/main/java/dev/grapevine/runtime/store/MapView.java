@@ -92,7 +92,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     private Codec<V> typedCodec(@Nullable Duration timeToLive) {
         if (timeToLive != null && timeToLive.compareTo(Duration.ofMillis(TypedValue.LONGEST)) > 0) {
             throw new IllegalArgumentException("timeToLive must be at most " + TypedValue.LONGEST + " ms, but was "
-                    + timeToLive + ". Omit it for entries that never expire");
+                    + timeToLive + ". Keep entries that never expire in a map without a time to live");
         }
         return new TypedCodec<>(type, timeToLive == null ? TypedValue.FOR_EVER : timeToLive.toMillis(), content);
     }
