@@ -1,5 +1,5 @@
 # Prometheus alert rules for Grapevine; see monitoring.md. Each remedy names a page of the manual, or an endpoint such as the
-# console, which you must enable in advance; see console.md.
+# console, which you must enable in advance; see console.md. The console uses the same thresholds.
 #
 # Rules on rare events have the form `x > 0 unless x == last_over_time(x[1h] offset 10m)`: the counter has changed within
 # 10 minutes. Unlike increase(), this sees a counter that first appears above zero, and ignores instances that have stopped.
@@ -173,7 +173,10 @@ groups:
   - name: grapevine-stored-jobs
     rules:
       - alert: GrapevineJobsOverdue
-        expr: max by (cluster, namespace, job, application, queue) (grapevine_jobs_oldest_age_seconds) > 15 * 60
+        # A job that is running is not overdue, however long it takes.
+        expr: |
+          max by (cluster, namespace, job, application, queue) (grapevine_jobs_oldest_age_seconds
+            unless grapevine_jobs_running >= ignoring (state) grapevine_jobs_stored{state="waiting"}) > 15 * 60
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -181,7 +184,7 @@ groups:
           remedy: /actuator/grapevineconsole shows the workers and their running jobs. Start or unblock a worker, or raise the concurrency. The jobs are stored meanwhile.
 
       - alert: GrapevineScheduleOverdue
-        expr: time() - min by (cluster, namespace, job, application, task) (grapevine_schedule_next_seconds) > 900
+        expr: time() - min by (cluster, namespace, job, application, task) (grapevine_schedule_next_seconds) > 15 * 60
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -228,8 +231,8 @@ groups:
           remedy: Read their errors at /actuator/grapevineconsole, then retry or drop them there. They are deleted after 14 days by default.
 
       - alert: GrapevineQueueNearCapacity
-        # Near the limit of a queue with a heap of 512 MiB. The default capacity is 256 MiB.
-        expr: max by (cluster, namespace, job, application, queue) (grapevine_jobs_stored_bytes) > 96 * 1024 * 1024
+        # With a heap of 512 MiB, all jobs may take 128 MiB. The default capacity is 256 MiB.
+        expr: max by (cluster, namespace, job, application, queue) (grapevine_jobs_stored_bytes) > 0.75 * 128 * 1024 * 1024
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -2,14 +2,15 @@
 
 import {byId, count, duration, html, render} from './dom.js';
 import {problemsOf} from './problems.js';
-import * as sections from './sections.js';
-import {act, read} from './server.js';
+import {JOBS_PER_PAGE, attention, drawing, jobs, locks, members, queues, stores, tasks} from './sections.js';
+import {act, latestReads, read} from './server.js';
 
 const INTERVAL = 2000;
 
 /** For each action: the question to ask first, and the message for the number of changes. */
 const ACTIONS = {
   'retry-job': () => [null, n => n ? 'The job is enqueued again.' : 'The job is no longer dead.'],
+  'run-job': ({id}) => [`Run the job “${id}” now?`, n => n ? 'The job is due now.' : 'The job is already due, or has ended.'],
   'drop-job': ({id}) => [`Delete the dead job “${id}”? This cannot be undone.`, n => n ? 'The job is deleted.' : 'The job is no longer dead.'],
   'cancel-job': ({id}) => [`Delete the job “${id}”? This cannot be undone. An attempt that has started finishes.`, n => n ? 'The job is deleted.' : 'The job has already ended.'],
   'retry-dead-jobs': ({name}) => [`Run all dead jobs of “${name}” again?`, n => `Enqueued ${count(n, 'job')} again.`],
@@ -24,7 +25,7 @@ const ACTIONS = {
 /** The reader's place, which the URL's fragment keeps across a reload. */
 const view = {filter: '', limit: 20, queue: '', state: 'dead', offset: 0, ...Object.fromEntries(new URLSearchParams(location.hash.slice(1)))};
 const outsiders = new Map();
-let shown, latest, jobs, timer, failure, resultTimer;
+let shown, latest, jobPage, timer, failure, resultTimer;
 let failures = 0;
 let round = 0;
 let isOutdated = false; // whether the reader has acted or navigated since the shown answer
@@ -51,41 +52,41 @@ async function refresh(isUrgent) {
   const current = ++round;
   const {filter, limit, queue, state, offset} = view;
   const [status, page] = await Promise.allSettled([
-    read('status', {filter, limit}), queue && read('jobs', {name: queue, state, offset, limit: sections.JOBS_PER_PAGE})]);
+    read('status', {filter, limit}), queue && read('jobs', {name: queue, state, offset, limit: JOBS_PER_PAGE})]);
   if (current !== round) return;
   if (!document.hidden) timer = setTimeout(refresh, INTERVAL);
   failure = status.reason;
   failures = failure ? failures + 1 : 0;
   if (!failure) accept(status.value);
-  jobs = page.value || (jobs?.items.length ? jobs : {items: [], error: page.reason?.message});
-  if (page.value?.offset > 0 && jobs.items.length === 0) navigate({offset: Math.max(0, jobs.total - sections.JOBS_PER_PAGE)});
+  jobPage = page.value || (jobPage?.items.length ? jobPage : {items: [], error: page.reason?.message});
+  if (page.value?.offset > 0 && jobPage.items.length === 0) navigate({offset: Math.max(0, jobPage.total - JOBS_PER_PAGE)});
   draw();
 }
 
 function draw() {
-  const isStale = failures >= (shown ? 3 : 1) || (shown && (millisSince(latest) > 8000 || millisSince(shown) > 18000));
-  const reason = !failure ? 'Waiting for an answer' : failure.name === 'Error' ? failure.message : 'The instance does not answer';
+  const isStale = failures >= (shown ? 3 : 1) || (shown && (millisSince(latest) > 10000 || millisSince(shown) > 18000));
+  const reason = failure ? `${failure.message}. ${failure.isFinal ? '' : failure.remedy}` : 'Waiting for an answer.';
   document.body.dataset.state = isStale ? 'stale' : shown ? 'live' : 'connecting';
   byId('stale').hidden = !isStale;
-  render(byId('stale'), isStale && `${shown ? 'This data is stale' : 'No data'}. ${reason}. Retrying.`);
+  render(byId('stale'), isStale && `${shown ? 'This data is stale' : 'No data'}. ${reason} Retrying.`);
   if (!shown) return;
-  const problems = problemsOf(shown, [...outsiders.values()]);
+  const problems = problemsOf(shown, [...outsiders.values()], latestReads());
   const self = shown.members.find(member => member.id === shown.self);
   document.title = `${isStale ? '(stale) ' : problems.length ? `(${problems.length}) ` : ''}${shown.cluster} · Grapevine console`;
   document.querySelector('main').hidden = false;
   render(byId('cluster'), shown.cluster);
   render(byId('source'), 'Answered by ', html('span', {class: 'name'}, self.name), `, ${duration(millisSince(shown) / 1000)} ago`, !shown.canAct && ' · read-only');
-  render(byId('problems'), sections.attention(shown, problems, isStale));
-  render(byId('mesh'), sections.drawing(shown));
-  for (const id of ['members', 'stores', 'queues', 'tasks', 'locks']) render(byId(id), sections[id](shown, view));
+  render(byId('problems'), attention(shown, problems, isStale));
+  render(byId('mesh'), drawing(shown));
+  for (const [id, section] of Object.entries({members, stores, queues, tasks, locks})) render(byId(id), section(shown, view));
   byId('jobs').hidden = !view.queue;
-  render(byId('jobs'), view.queue && sections.jobs(shown, view, jobs));
+  render(byId('jobs'), view.queue && jobs(shown, view, jobPage));
 }
 
 function navigate(change) {
   Object.assign(view, change);
   history.replaceState(null, '', `#${new URLSearchParams(view)}`);
-  if ('state' in change || 'queue' in change) jobs = undefined;
+  if ('state' in change || 'queue' in change) jobPage = undefined;
   if (byId('filter').value !== view.filter) byId('filter').value = view.filter;
   draw();
   refresh(true);
@@ -112,9 +113,10 @@ async function perform(request, label) {
   const [question, describe] = ACTIONS[request.action](request);
   if (question && !await confirmed(question, label)) return;
   report('Working…', 'plain');
-  await act(request).then(
-    ({changed}) => report(describe(changed), 'good', 6000),
-    error => report(`${label} failed: ${error.name === 'Error' ? error.message : 'no answer, so it may have taken effect'}.`, 'critical', 20000));
+  const arbiters = shown.members.filter(member => member.report?.origin && member.report.health.state !== 'LEFT');
+  await act(request, (arbiters.find(member => member.id === latest.self) ?? arbiters[0])?.report.origin).then(
+    ({changed}) => report(changed == null ? 'The action was started once, but its answer was lost. Check the result.' : describe(changed), changed == null ? 'warning' : 'good', 6000),
+    error => report(`${label} failed: ${error.message}.`, 'critical', 20000));
   await refresh(true);
   if (document.activeElement === document.body && request.id) byId('jobs').focus({preventScroll: true}); // its row is gone
 }
@@ -138,4 +140,5 @@ byId('filter').addEventListener('input', ({target}) => {
 });
 document.addEventListener('visibilitychange', () => document.hidden || refresh(true));
 setInterval(() => document.hidden || draw(), 1000);
+draw();
 refresh();

@@ -12,6 +12,9 @@ export const html = (tag, attributes, ...children) => build(document.createEleme
 export const svg = (tag, attributes, ...children) => build(document.createElementNS('http://www.w3.org/2000/svg', tag), attributes, children);
 export const byId = id => document.getElementById(id);
 
+/** The constants of Threshold.java. */
+export const THRESHOLDS = JSON.parse(document.body.dataset.thresholds ?? '{}');
+
 /** Changes only what differs, which keeps the focus, the selection and the scroll position. */
 export function render(parent, ...children) {
   const wanted = keyed(html('div', {}, children).childNodes);

@@ -1,6 +1,6 @@
 // Derives the problems from a status, each with its remedy. Most mirror an alert rule, without its delay.
 
-import {actionButton, age, count, html, list, number, secondsSince, size, viewButton} from './dom.js';
+import {THRESHOLDS, actionButton, age, count, duration, html, list, number, secondsSince, size, viewButton} from './dom.js';
 import {pairs} from './mesh.js';
 
 const critical = (key, text, remedy, ...buttons) => ({level: 'critical', key, text, remedy, buttons});
@@ -26,13 +26,13 @@ const HEALTH = {
     'Free or repair the disk or directory. Do not restart the instance, which runs from memory and retries.'],
   damaged: ({storage}) => storage?.damagedFiles.length && [warning, `Files were damaged or missing at the start of @: ${list(storage.damagedFiles)}.`,
     'Check the disk, then delete the .damaged files. The peers supply what could not be loaded.'],
-  disk: ({storage}) => storage?.queuedBytes > 12 << 20 && [warning, 'The disk limits the write rate on @.', 'Use a faster disk, or write less.'],
+  disk: ({storage}) => storage?.queuedBytes > THRESHOLDS.STORAGE_QUEUED_BYTES && [warning, 'The disk limits the write rate on @.', 'Use a faster disk, or write less.'],
   diverged: ({diverged}) => diverged && [critical, `The content of ${list(diverged)} on @ differs from a peer’s after the same writes.`,
     'Rewrite the key that the log names, or restart the instance.'],
   flapping: ({flapping}) => flapping && [warning, `The connection to ${list(flapping)} is lost repeatedly on @.`, 'Check the load, memory and network at both ends.'],
-  probes: ({score, isolated}) => score >= 3 && !isolated && [warning, 'Probes keep failing on @.', 'Check for CPU throttling, long garbage collections and packet loss.'],
+  probes: ({score, isolated}) => score >= THRESHOLDS.HEALTH_SCORE && !isolated && [warning, 'Probes keep failing on @.', 'Check for CPU throttling, long garbage collections and packet loss.'],
   clocks: ({clocksAhead}) => clocksAhead && [warning, `The clock of ${list(clocksAhead)} is over a minute ahead of that of @.`, 'Synchronize the clocks.'],
-  certificate: ({certificateDaysLeft: days}) => days < 14 && [days < 3 ? critical : warning,
+  certificate: ({certificateDaysLeft: days}) => days < THRESHOLDS.CERTIFICATE_DAYS && [days < THRESHOLDS.CERTIFICATE_CRITICAL_DAYS ? critical : warning,
     `The certificate of @ ${days < 0 ? 'has expired' : `expires within ${count(days + 1, 'day')}`}.`, 'Renew it. Peers refuse an expired certificate.']
 };
 
@@ -60,14 +60,18 @@ export function tasksOf(status) {
   return [...tasks.values()].sort((a, b) => a.name.localeCompare(b.name));
 }
 
-/** @param outsiders the answers of instances behind the same address that are not members of this cluster */
-export function problemsOf(status, outsiders) {
+/**
+ * @param outsiders the answers of instances behind the same address that are not members of this cluster
+ * @param reads the page's recent attempts to read
+ */
+export function problemsOf(status, outsiders, reads) {
   const outside = outsiders.map(other => other.members.find(member => member.id === other.self));
   const reporting = [...status.members, ...outside].filter(member => member.report);
   const all = [
     outside.length > 0 && critical('split', `The instances at this address do not form one cluster. Running, but cut off: ${list(outside.map(member => member.name))}.`,
       'Check that all have the same cluster name and seeds, and can reach each other’s Grapevine port.'),
-    ...membership(status, outside), ...health(status, reporting), ...links(status), ...state(status, reporting), ...queues(status), ...tasks(status),
+    ...memberProblems(status, outside), ...crashProblems(status, outside), ...readProblems(reads), ...healthProblems(status, reporting),
+    ...linkProblems(status), ...stateProblems(status, reporting), ...queueProblems(status), ...taskProblems(status),
     ...reporting.flatMap(member => member.report.incidents.filter(each => INCIDENTS[each.kind]).map(each => {
       const [text, remedy] = INCIDENTS[each.kind](each.count, each.subject);
       return warning(`${member.id} ${each.kind} ${each.subject}`, `${member.name} ${text}, last ${age(status, each.last)} ago.`, remedy);
@@ -75,7 +79,7 @@ export function problemsOf(status, outsiders) {
   return all.sort((a, b) => a.level.localeCompare(b.level));
 }
 
-function* membership(status, outside) {
+function* memberProblems(status, outside) {
   const {quorum, members, memberCount} = status;
   if (quorum && !quorum.isMajority) {
     const isOutvoted = memberCount > quorum.expected / 2 && quorum.present === memberCount;
@@ -86,17 +90,41 @@ function* membership(status, outside) {
     yield warning('majority', `Only ${memberCount} of the ${quorum.expected} expected instances are present.`, 'They are still a majority. Unless a deploy is replacing one, start the missing instances or correct grapevine.expected-members.');
   }
   for (const member of members.filter(each => !outside.some(other => other.id === each.id))) {
-    if (member.status === 'DEAD') {
-      yield warning(member.id, `${member.name} was declared dead ${age(status, member.since)} ago, without a graceful shutdown.`,
-        `It has crashed, hangs or is cut off. Check the process at ${member.address}, and then the network.`);
-    } else if (member.status === 'SUSPECT' || member.silent) {
+    if (member.status === 'SUSPECT' || member.silent) {
       yield warning(member.id, `${member.name} does not answer.`, 'It may be paused or overloaded. If it stays silent, the others remove it.');
     }
   }
 }
 
+/** An instance does not know of its own crashes, so this merges what all have seen. Those at one address share a sentence. */
+function* crashProblems(status, outside) {
+  const present = status.members.filter(member => member.status !== 'DEAD');
+  const dead = status.members.filter(member => member.status === 'DEAD');
+  const reported = present.flatMap(member => member.report?.crashes ?? []);
+  const unreported = dead.filter(member => !reported.some(crash => crash.id === member.id)); // by 0.7.0
+  const byAddress = new Map();
+  for (const crash of [...reported, ...unreported].sort((a, b) => Date.parse(a.since) - Date.parse(b.since))) {
+    const isRunning = [...present, ...outside].some(member => member.id === crash.id && (member.report?.origin ?? crash.origin) === crash.origin);
+    if (!isRunning) byAddress.set(crash.address, (byAddress.get(crash.address) ?? new Map()).set(crash.origin, crash));
+  }
+  for (const [address, runs] of byAddress) {
+    const last = [...runs.values()].sort((a, b) => Date.parse(a.since) - Date.parse(b.since)).at(-1);
+    const ago = runs.size > 1 ? `${runs.size} times, last ${age(status, last.since)} ago` : `${age(status, last.since)} ago`;
+    yield present.some(member => member.address === address || member.id === last.id)
+      ? warning(`crash ${address}`, `${last.name} crashed ${ago}, and has restarted.`, 'Its previous log or the platform names the cause, such as the memory limit or a failed liveness probe.')
+      : warning(`crash ${address}`, `${last.name} was declared dead ${ago}, without a graceful shutdown.`, `It has crashed, hangs or is cut off. Check the process at ${address}, and then the network.`);
+  }
+}
+
+function* readProblems(reads) {
+  for (const message of new Set(reads.map(each => each.error?.message).filter(Boolean))) {
+    const failed = reads.filter(each => each.error?.message === message);
+    yield warning(`read ${message}`, `${failed.length} of this page’s last ${count(reads.length, 'request')} failed. ${message}.`, failed[0].error.remedy);
+  }
+}
+
 /** Members with the same problem share a sentence. */
-function* health(status, members) {
+function* healthProblems(status, members) {
   for (const [key, check] of Object.entries(HEALTH)) {
     const found = new Map();
     for (const member of members) {
@@ -108,7 +136,7 @@ function* health(status, members) {
 }
 
 /** Blames the member that has the most bad links. */
-function* links(status) {
+function* linkProblems(status) {
   const alive = status.members.filter(member => member.status === 'ALIVE');
   let bad = pairs(alive).filter(pair => (linkBetween(...pair) ?? 'HEALTHY') !== 'HEALTHY');
   while (bad.length > 0) {
@@ -121,12 +149,12 @@ function* links(status) {
   }
 }
 
-function* state(status, members) {
-  const share = ({report: {budget}}) => budget ? Math.floor(100 * budget.bytes / budget.limit) : 0;
+function* stateProblems(status, members) {
+  const share = ({report: {budget}}) => budget ? budget.bytes / budget.limit : 0;
   const [fullest] = [...members].sort((a, b) => share(b) - share(a));
-  if (fullest && share(fullest) >= 80) {
-    yield (share(fullest) >= 97 ? critical : warning)('budget',
-      `The replicated state takes ${share(fullest)} % of its budget of ${size(fullest.report.budget.limit)} on ${fullest.name}. At the limit, writes that grow it are refused.`,
+  if (fullest && share(fullest) > THRESHOLDS.STATE_SHARE) {
+    yield (share(fullest) > THRESHOLDS.STATE_CRITICAL_SHARE ? critical : warning)('budget',
+      `The replicated state takes ${Math.floor(100 * share(fullest))} % of its budget of ${size(fullest.report.budget.limit)} on ${fullest.name}. At the limit, writes that grow it are refused.`,
       'The largest stores are listed first below. Drop one or dead jobs, or raise the heap or grapevine.state.budget of all instances. A restart does not help.');
   }
   const {total, items: [first]} = status.lagging;
@@ -137,16 +165,16 @@ function* state(status, members) {
   }
 }
 
-function* queues(status) {
+function* queueProblems(status) {
   const {total, items} = status.troubled;
-  for (const {name, jobs, bytes, waitingSince, problems} of items) {
+  for (const {name, jobs, bytes, problems} of items) {
     const show = state => viewButton('Show jobs', {queue: name, state, offset: 0}, {'aria-label': `Show jobs: ${state} in ${name}`});
     const describe = {
       dead: () => [`holds ${count(jobs.dead, 'dead job')}`, 'Read the errors and fix the cause. Then retry or drop the jobs before they expire.',
         show('dead'), actionButton(status, 'Retry all', 'retry-dead-jobs', name)],
       failing: () => [`has ${count(Math.max(jobs.failing, jobs.retrying), 'failing job')}`, 'Read the errors, and fix the cause before the attempts are used up.', show('retrying')],
       unserved: () => [`has ${count(jobs.waiting, 'waiting job')} and no worker`, 'Start a worker, or check the name of the queue. The jobs are stored meanwhile.', show('waiting')],
-      overdue: () => [`has a job that became due ${age(status, waitingSince)} ago`, 'Look for a job that hangs, add workers, or raise their concurrency.', show(jobs.running ? 'running' : 'waiting')],
+      overdue: () => [`has a job that has waited for over ${duration(THRESHOLDS.JOB_DUE_SECONDS)}`, 'Look for a running job that hangs, add workers, or raise their concurrency.', show('waiting')],
       large: () => [`takes ${size(bytes)}, which is at or near the default limit`, 'At its limit, enqueue fails. Add workers, drop dead jobs, or raise the heap and the capacity.']
     };
     for (const problem of problems.filter(each => describe[each])) {
@@ -157,7 +185,7 @@ function* queues(status) {
   if (total > items.length) yield warning('queues', `${count(total - items.length, 'other queue')} also need attention.`, 'See the queues below.');
 }
 
-function* tasks(status) {
+function* taskProblems(status) {
   for (const {name, last, next, isLocal} of tasksOf(status)) {
     const run = isLocal && actionButton(status, 'Run now', 'run-task', name);
     if (last?.status === 'INTERRUPTED') {
@@ -166,7 +194,7 @@ function* tasks(status) {
       yield warning(`task ${name}`, `Task “${name}” has failed ${last.failures > 1 ? `${number(last.failures)} times in a row` : 'in its last run'}.`,
         [last.error && html('code', {}, last.error), 'Fix the cause, then run it again.'], run);
     }
-    if (next && secondsSince(status, next) > 60) {
+    if (next && secondsSince(status, next) > THRESHOLDS.TASK_DUE_SECONDS) {
       yield last?.status === 'RUNNING'
         ? warning(`overdue ${name}`, `Task “${name}” has been running on ${last.member} for ${age(status, last.started)}, which holds up its next run.`, 'If it hangs, take a thread dump, and restart that instance.')
         : warning(`overdue ${name}`, `Task “${name}” has been due for ${age(status, next)}.`, 'There is no majority, or the run was too late to start. The logs say which.', run);

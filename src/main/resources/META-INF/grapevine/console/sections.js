@@ -1,6 +1,6 @@
 // Turns a status into the content of each section.
 
-import {actionButton, age, count, duration, html, list, number, secondsSince, size, viewButton, when} from './dom.js';
+import {THRESHOLDS, actionButton, age, count, duration, html, list, number, secondsSince, size, viewButton, when} from './dom.js';
 import {edge, node, pairs, place} from './mesh.js';
 import {linkBetween, tasksOf} from './problems.js';
 
@@ -67,12 +67,14 @@ export function members(status) {
     html('p', {class: 'summary'}, quorum && badge(quorum.isMajority ? 'good' : 'critical', quorum.isMajority ? 'Majority' : 'No majority'),
       quorum ? `${quorum.present} answering, ${quorum.expected} expected${!quorum.isMajority && quorum.present > quorum.expected / 2 ? '. Absent members also count.' : ''}` : `${count(memberCount, 'member')}. No majority is defined, because grapevine.expected-members is not set.`,
       isCut && ` (${status.members.length} of ${memberCount} listed)`),
-    table(['Member', 'State', 'Version', 'Link', '#Round trip'], status.members, member => {
+    table(['Member', 'State', '#Uptime', 'Version', 'Link', '#Round trip'], status.members, member => {
       const {report, link} = member;
       const [level, text] = stateOf(member);
+      const started = member.status !== 'DEAD' && (member.started ?? report?.joined);
       return [
         [name(member.name), note(member.address)],
         badge(level, capitalize(text)),
+        started ? age(status, started) : '–',
         [report?.version ?? (report?.library ? '' : '–'), report?.library && note(`Grapevine ${report.library}`)],
         member.id === self ? note('this instance') : !link || member.status === 'DEAD' ? '–'
           : [badge(link.state === 'HEALTHY' ? 'good' : 'warning', capitalize(link.state)), link.backlogBytes > 0 && note(`${size(link.backlogBytes)} queued`)],
@@ -102,7 +104,7 @@ export function stores(status, view) {
   const budget = status.members.find(member => member.id === status.self)?.report?.budget;
   return [
     budget && html('label', {class: 'summary'}, 'State budget',
-      html('meter', {value: budget.bytes, max: budget.limit, low: budget.limit * 0.8, high: budget.limit * 0.97, optimum: 0}), `${size(budget.bytes)} of ${size(budget.limit)}, with the jobs and a reserve for recent writes`),
+      html('meter', {value: budget.bytes, max: budget.limit, low: budget.limit * THRESHOLDS.STATE_SHARE, high: budget.limit * THRESHOLDS.STATE_CRITICAL_SHARE, optimum: 0}), `${size(budget.bytes)} of ${size(budget.limit)}, with the jobs and a reserve for recent writes`),
     table(['Store', '#Entries', '#Size', 'Replicas', ''], status.stores.items,
       store => [[name(store.name), note(store.type)], number(store.entries), size(store.bytes), agreement(status, store),
         !store.name.startsWith('grapevine.') && buttons(actionButton(status, 'Drop', 'drop-store', store.name))],
@@ -131,7 +133,8 @@ export function jobs(status, {queue, state}, page) {
     table(['Job', '#Attempts', {dead: 'Failed', running: 'Started'}[state] ?? 'Due', 'Last error', ''], items, job => [
       [name(job.id), job.payload == null ? note(size(job.bytes)) : html('pre', {}, job.payload, job.bytes > 2048 && '…')],
       job.attempts, [when(status, job.time), job.worker && note(`on ${job.worker}`)], html('span', {class: 'error'}, job.error || '–'),
-      buttons(state === 'dead' ? [act('Retry', 'retry-job', job.id), act('Drop', 'drop-job', job.id)] : act('Delete', 'cancel-job', job.id))],
+      buttons(state === 'dead' ? [act('Retry', 'retry-job', job.id), act('Drop', 'drop-job', job.id)]
+        : [['delayed', 'retrying'].includes(state) && act('Run now', 'run-job', job.id), act('Delete', 'cancel-job', job.id)])],
       error ?? (!page ? 'Loading' : `No ${state} jobs.${state === 'running' ? ' For its first second or two, a job is listed as waiting.' : ''}`)),
     total > JOBS_PER_PAGE && html('p', {class: 'summary'}, `${number(offset + 1)} to ${number(offset + items.length)} of ${number(total)}`,
       buttons(turn('Previous', offset - JOBS_PER_PAGE), turn('Next', offset + JOBS_PER_PAGE), turn('Last', Math.floor((total - 1) / JOBS_PER_PAGE) * JOBS_PER_PAGE)))];

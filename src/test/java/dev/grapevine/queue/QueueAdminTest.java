@@ -186,10 +186,14 @@ class QueueAdminTest {
         jobs.work(ofMillis(20), 0, 1, 2);
         for (int lead = 0; lead < 40; lead++) {
             String id = "job-" + lead;
-            enqueue(id, lead % 2 == 0 ? ONCE : ONCE.withKey(job -> "same"), JobOptions.defaults().withDelay(ofSeconds(1)));
+            enqueue(
+                    id,
+                    lead % 2 == 0 ? ONCE : ONCE.withKey(job -> "same"),
+                    JobOptions.defaults().withDelay(ofSeconds(1)));
             jobs.cluster.advance(ofMillis(1_000 - lead));
             jobs.await(Flux.range(0, 3)
-                    .flatMap(member -> jobs.cluster.node(member).queueAdmin("mails").runNow(id))
+                    .flatMap(member ->
+                            jobs.cluster.node(member).queueAdmin("mails").runNow(id))
                     .count());
         }
         jobs.settle(0);

@@ -191,6 +191,11 @@ tests:
     input_series:
       - {series: 'grapevine_jobs_oldest_age_seconds{instance="a", namespace="lasting", queue="other"}', values: 0+60x35}
       - {series: 'grapevine_jobs_oldest_age_seconds{instance="b", namespace="lasting", queue="other"}', values: 0+60x35}
+      - {series: 'grapevine_jobs_running{instance="a", namespace="lasting", queue="other"}', values: 1x35}
+      - {series: 'grapevine_jobs_stored{instance="a", namespace="lasting", queue="other", state="waiting"}', values: 2x35}
+      - {series: 'grapevine_jobs_oldest_age_seconds{instance="a", namespace="long-job", queue="other"}', values: 0+60x35}
+      - {series: 'grapevine_jobs_running{instance="a", namespace="long-job", queue="other"}', values: 1x35}
+      - {series: 'grapevine_jobs_stored{instance="a", namespace="long-job", queue="other", state="waiting"}', values: 1x35}
       - {series: 'grapevine_jobs_oldest_age_seconds{instance="a", namespace="brief", queue="other"}', values: 0+60x18 0x16}
       - {series: 'grapevine_jobs_stored{instance="a", namespace="lasting", queue="other", state="retrying"}', values: 5x9 0 5x9 0 5x14}
       - {series: 'grapevine_jobs_seconds_count{instance="a", namespace="lasting", queue="other", outcome="success"}', values: 9x35}

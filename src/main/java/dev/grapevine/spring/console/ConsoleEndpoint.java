@@ -9,7 +9,6 @@ import dev.grapevine.lease.Leases;
 import dev.grapevine.membership.Member;
 import dev.grapevine.queue.JobInfo;
 import dev.grapevine.queue.QueueAdmin;
-import java.io.IOException;
 import java.security.Principal;
 import java.time.Instant;
 import java.util.Map;
@@ -28,29 +27,32 @@ import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
-import org.springframework.core.io.ClassPathResource;
 import org.springframework.util.MimeType;
 import reactor.core.publisher.Mono;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Serves the console's page, data and actions. The operations block, which keeps them off the server's event loop. They
- * write their own JSON, so that the application's Jackson settings cannot rename what the page reads.
+ * Serves the console's page, its data and its actions as an Actuator endpoint.
+ *
+ * <p>The page polls {@code status}, which {@link StatusReader} builds, and derives the problems in the browser. Any
+ * instance can answer any request, so the console works behind a balancer. An error says whether it is worth repeating
+ * on another instance, and {@link ActionArbiter} keeps a repeated action from running twice.
+ *
+ * <p>The operations block, so the Actuator runs them off the server's event loop. They write their own JSON, because the
+ * application's Jackson settings could rename or omit what the page reads.
  */
 @WebEndpoint(id = ConsoleEndpoint.ID, defaultAccess = Access.NONE)
-record ConsoleEndpoint(
-        StatusReader reader,
-        Supplier<Leases> leases,
-        String path,
-        boolean canAct,
-        Predicate<SecurityContext> showsValues) {
+final class ConsoleEndpoint {
 
     static final String ID = "grapevineconsole";
-    static final String FILES = "META-INF/grapevine/console/";
 
     private static final Logger LOG = LoggerFactory.getLogger(ConsoleEndpoint.class);
     private static final int MAX_PAYLOAD_BYTES = 2_048;
     private static final String JSON = "application/json";
+
+    /** The page accepts only this type for an action with a key, so that 0.7.0, which would ignore the key, refuses it. */
+    private static final String KEYED_JSON = "application/vnd.grapevine.keyed+json";
+
     private static final Map<String, String> TYPES =
             Map.of("js", "text/javascript", "css", "text/css", "svg", "image/svg+xml");
 
@@ -63,33 +65,55 @@ record ConsoleEndpoint(
             int bytes,
             @Nullable String payload) {}
 
+    /** An action that has not started, and that another instance may accept. */
+    private static final class RefusedException extends IllegalStateException {
+        private static final long serialVersionUID = 1;
+
+        RefusedException(String reason) {
+            super(reason + ". Retry, or ask another instance");
+        }
+    }
+
+    private final Grapevine node;
+    private final StatusReader reader;
+    private final ActionArbiter arbiter;
+    private final Supplier<Leases> leases;
+    private final String path;
+    private final boolean canAct;
+    private final Predicate<SecurityContext> showsValues;
+
+    ConsoleEndpoint(
+            Grapevine node,
+            StatusReader reader,
+            ActionArbiter arbiter,
+            Supplier<Leases> leases,
+            String path,
+            boolean canAct,
+            Predicate<SecurityContext> showsValues) {
+        this.node = node;
+        this.reader = reader;
+        this.arbiter = arbiter;
+        this.leases = leases;
+        this.path = path;
+        this.canAct = canAct;
+        this.showsValues = showsValues;
+    }
+
     String pattern() {
         return path + (path.endsWith("/") ? "**" : "/**");
     }
 
-    /** The page uses only relative URLs, so that it works behind any prefix. */
     @ReadOperation(produces = "text/html")
-    public WebEndpointResponse<byte[]> page() throws IOException {
-        String root = path.endsWith("/") ? "." : path.substring(path.lastIndexOf('/') + 1);
-        return respond(
-                200,
-                "text/html",
-                file("index.html")
-                        .getContentAsString(UTF_8)
-                        .replace("{root}", root)
-                        .getBytes(UTF_8));
+    public WebEndpointResponse<byte[]> page() {
+        return respond(200, "text/html", ConsolePage.html(path).getBytes(UTF_8));
     }
 
     @ReadOperation(produces = {"text/javascript", "text/css", "image/svg+xml"})
-    public WebEndpointResponse<byte[]> asset(@Selector String folder, @Selector String name) throws IOException {
+    public WebEndpointResponse<byte[]> asset(@Selector String folder, @Selector String name) {
         String type = name.matches("[a-z]+\\.[a-z]+") ? TYPES.get(name.substring(name.indexOf('.') + 1)) : null;
-        return type != null && folder.equals("assets") && file(name).exists()
-                ? respond(200, type, file(name).getContentAsByteArray())
+        return type != null && folder.equals("assets") && ConsolePage.file(name).exists()
+                ? respond(200, type, ConsolePage.text(name).getBytes(UTF_8))
                 : new WebEndpointResponse<>(404);
-    }
-
-    private static ClassPathResource file(String name) {
-        return new ClassPathResource(FILES + name, ConsoleEndpoint.class.getClassLoader());
     }
 
     @ReadOperation(produces = JSON)
@@ -101,7 +125,7 @@ record ConsoleEndpoint(
             @Nullable String filter,
             @Nullable Integer offset,
             @Nullable Integer limit) {
-        return json(() -> switch (view) {
+        return json(true, () -> switch (view) {
             case "status" -> reader.read(canAct, Objects.requireNonNullElse(filter, ""), limit);
             case "locks" -> reader.locks(Objects.requireNonNullElse(filter, ""), offset, limit);
             case "jobs" -> Page.of(await(admin(name).jobs(stateOf(state))), offset, limit, job -> row(job, user));
@@ -133,17 +157,27 @@ record ConsoleEndpoint(
     }
 
     /** The Actuator requires a JSON content type for it, which another site cannot send without a CORS preflight. */
-    @WriteOperation(produces = JSON)
+    @WriteOperation(produces = {JSON, KEYED_JSON})
     public WebEndpointResponse<byte[]> act(
-            @Nullable Principal user, @Selector String action, @Nullable String name, @Nullable String id) {
+            @Nullable Principal user,
+            @Selector String action,
+            @Nullable String name,
+            @Nullable String id,
+            @Nullable String key) {
         String entry = LogSanitizer.sanitize(
                 (user == null ? "An anonymous user" : "User '" + user.getName() + "'") + " requested " + action
                         + (name == null ? "" : " on '" + name + "'") + (id == null ? "" : ", job " + id));
         LOG.info("{}", entry);
-        return json(() -> {
+        return json(false, () -> {
             Mono<?> change = change(action, name, id);
-            if (!reader.node().initialSync().isReady()) {
-                throw new IllegalStateException("This instance is not ready. Retry, or ask another instance");
+            if (!node.initialSync().isReady()) {
+                throw new RefusedException("This instance is not ready");
+            }
+            if (key != null
+                    && !await(arbiter.claim(key)
+                            .onErrorMap(error -> new RefusedException(
+                                    "This instance cannot reach the member that prevents a second run")))) {
+                return Map.of("repeated", true);
             }
             Object result = await(change);
             return Map.of("changed", result instanceof Boolean found ? (Object) (found ? 1 : 0) : result);
@@ -151,9 +185,9 @@ record ConsoleEndpoint(
     }
 
     private Mono<?> change(String action, @Nullable String name, @Nullable String id) {
-        Grapevine node = reader.node();
         return switch (action) {
             case "retry-job" -> admin(name).retry(required(id, "id"));
+            case "run-job" -> admin(name).runNow(required(id, "id"));
             case "drop-job" -> admin(name).drop(required(id, "id"));
             case "cancel-job" -> admin(name).cancel(required(id, "id"));
             case "retry-dead-jobs" -> admin(name).retryAll();
@@ -166,7 +200,7 @@ record ConsoleEndpoint(
     }
 
     private QueueAdmin admin(@Nullable String queue) {
-        return reader.node().queueAdmin(required(queue, "name"));
+        return node.queueAdmin(required(queue, "name"));
     }
 
     private static String required(@Nullable String value, String parameter) {
@@ -181,7 +215,7 @@ record ConsoleEndpoint(
         return Objects.requireNonNull(result.toFuture().join());
     }
 
-    private static WebEndpointResponse<byte[]> json(Supplier<Object> body) {
+    private static WebEndpointResponse<byte[]> json(boolean isRead, Supplier<Object> body) {
         try {
             return respond(200, JSON, JsonMapper.shared().writeValueAsBytes(body.get()));
         } catch (RuntimeException thrown) {
@@ -193,7 +227,12 @@ record ConsoleEndpoint(
             return respond(
                     status,
                     JSON,
-                    JsonMapper.shared().writeValueAsBytes(Map.of("error", String.valueOf(error.getMessage()))));
+                    JsonMapper.shared()
+                            .writeValueAsBytes(Map.of(
+                                    "error",
+                                    String.valueOf(error.getMessage()),
+                                    "retryable",
+                                    status == 503 && (isRead || error instanceof RefusedException))));
         }
     }
 

@@ -2,32 +2,42 @@ package dev.grapevine.spring.console;
 
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.MethodParameter;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
+import org.springframework.http.converter.HttpMessageConverter;
+import org.springframework.http.server.ServerHttpResponse;
 import org.springframework.http.server.reactive.ServerHttpRequest;
+import org.springframework.web.bind.annotation.ControllerAdvice;
 import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebFilter;
 import org.springframework.web.server.WebFilterChain;
 import org.springframework.web.servlet.HandlerInterceptor;
+import org.springframework.web.servlet.mvc.method.annotation.ResponseBodyAdvice;
 import org.springframework.web.util.pattern.PathPattern;
 import reactor.core.publisher.Mono;
 
 /**
- * Does what an Actuator operation cannot: sets the security headers, refuses actions from other sites, and passes Spring
- * Security's CSRF token to the page. The page asks for the token only before an action, because it may create a session.
+ * Does the HTTP work that an Actuator operation cannot, once for WebFlux and once for Spring MVC.
+ *
+ * <p>It sets the security headers and refuses actions from other sites. It also passes Spring Security's CSRF token to
+ * the page. The page asks for the token only before an action, because loading it may create a session.
  */
 final class ConsoleGuard {
 
+    private static final String ADMITTED = ConsoleGuard.class.getName();
     private static final String TOKEN_PARAMETER = "csrf";
     private static final String TOKEN_HEADER = "Grapevine-Csrf";
     private static final Map<String, String> HEADERS = Map.of(
             "Content-Security-Policy",
-            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none';"
-                    + " form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'",
+            ConsolePage.POLICY,
             "X-Content-Type-Options",
             "nosniff",
             HttpHeaders.CACHE_CONTROL,
@@ -85,7 +95,37 @@ final class ConsoleGuard {
             if (token != null && request.getParameter(TOKEN_PARAMETER) != null) {
                 response.setHeader(TOKEN_HEADER, Tokens.describe(token));
             }
+            request.setAttribute(ADMITTED, true);
             return true;
+        }
+    }
+
+    /** Writes the console's bytes itself, because an application's own JSON converter would encode them in Base64. */
+    @ControllerAdvice
+    static final class ServletBodyWriter implements ResponseBodyAdvice<Object> {
+
+        @Override
+        public boolean supports(MethodParameter returnType, Class<? extends HttpMessageConverter<?>> converter) {
+            return true;
+        }
+
+        @Override
+        public @Nullable Object beforeBodyWrite(
+                @Nullable Object body,
+                MethodParameter returnType,
+                MediaType type,
+                Class<? extends HttpMessageConverter<?>> converter,
+                org.springframework.http.server.ServerHttpRequest request,
+                ServerHttpResponse response) {
+            if (!(body instanceof byte[] bytes && request.getAttributes().containsKey(ADMITTED))) {
+                return body;
+            }
+            try {
+                response.getBody().write(bytes);
+                return null;
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
         }
     }
 

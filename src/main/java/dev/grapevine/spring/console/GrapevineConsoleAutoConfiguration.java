@@ -86,16 +86,26 @@ class GrapevineConsoleAutoConfiguration {
     }
 
     @Bean
-    GrapevineLifecycle grapevineConsoleLifecycle(ManagedNode node, InstanceReporter reporter) {
-        return GrapevineLifecycle.companion(
-                "console", node.step(same -> Mono.fromRunnable(reporter::serve)), Mono.empty());
+    ActionArbiter grapevineActionArbiter(Grapevine node) {
+        return new ActionArbiter(node);
+    }
+
+    /** Does not wait for the registrations, and ignores a node that is stopping or already serves another context. */
+    @Bean
+    GrapevineLifecycle grapevineConsoleLifecycle(ManagedNode node, InstanceReporter reporter, ActionArbiter arbiter) {
+        Runnable serve = () -> Mono.whenDelayError(arbiter.serve(), reporter.serve())
+                .onErrorComplete()
+                .subscribe();
+        return GrapevineLifecycle.companion("console", node.step(same -> Mono.fromRunnable(serve)), Mono.empty());
     }
 
     @Bean
     @ConditionalOnWebApplication
     @ConditionalOnMissingBean
     ConsoleEndpoint grapevineConsoleEndpoint(
+            ManagedNode node,
             InstanceReporter reporter,
+            ActionArbiter arbiter,
             ObjectProvider<Leases> leases,
             EndpointAccessResolver access,
             ApplicationContext context) {
@@ -104,7 +114,9 @@ class GrapevineConsoleAutoConfiguration {
         Set<String> roles =
                 properties.bind(PREFIX + "roles", Bindable.setOf(String.class)).orElseGet(Set::of);
         return new ConsoleEndpoint(
-                new StatusReader(reporter.node(), reporter, SystemEnvironment.wallClock()),
+                reporter.node,
+                new StatusReader(node, reporter, SystemEnvironment.wallClock()),
+                arbiter,
                 leases::getObject,
                 path(context),
                 access.accessFor(EndpointId.of(ConsoleEndpoint.ID), Access.NONE) == Access.UNRESTRICTED,
@@ -121,7 +133,7 @@ class GrapevineConsoleAutoConfiguration {
     static final class Hints implements RuntimeHintsRegistrar {
         @Override
         public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
-            hints.resources().registerPattern(ConsoleEndpoint.FILES + "*");
+            hints.resources().registerPattern(ConsolePage.FILES + "*");
         }
     }
 }

@@ -21,7 +21,14 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps what the node reports only to observers: recent losses, failed members, agreements and the state budget. */
+/**
+ * Remembers what the node reports only to observers: recent losses, failed members, agreements of replicas and the state
+ * budget.
+ *
+ * <p>The node writes on its own threads, and the console reads on request threads, both under this object's monitor.
+ * Incidents and failures are shown for ten minutes, and each table evicts its oldest entry at its limit. A failure belongs
+ * to one run of a member, so it stays after that member has restarted.
+ */
 final class IncidentRecorder implements GrapevineObserver {
 
     private static final Duration RETENTION = Duration.ofMinutes(10);

@@ -7,6 +7,7 @@ import dev.grapevine.lease.ScheduledRun;
 import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
+import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.RequestService;
 import dev.grapevine.spring.GrapevineHealthIndicator;
@@ -27,15 +28,14 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Reports what only this instance knows, and asks the others for the same, so that any instance can show the whole
- * cluster. Reports travel as JSON trees, which keep the fields of other versions.
+ * Reports what only this instance knows, and collects the same from its peers, so that any instance can show the whole
+ * cluster.
+ *
+ * <p>Each instance serves its report as a request service. A refresh asks the linked peers in parallel, and waits at most
+ * two seconds for them. Nothing is cached or replicated, so the console costs nothing while no page is open. Reports
+ * travel as JSON trees, which keep the fields of other versions.
  */
-record InstanceReporter(
-        Grapevine node,
-        IncidentRecorder recorder,
-        ObjectProvider<ScheduledTasks> tasks,
-        ObjectProvider<HealthDetails> details,
-        @Nullable String version) {
+final class InstanceReporter {
 
     static final int MAX_MEMBERS = 64;
 
@@ -44,6 +44,7 @@ record InstanceReporter(
     private static final CallOptions CALL = CallOptions.defaults().withTimeout(Duration.ofSeconds(2));
 
     record Report(
+            String origin,
             @Nullable String version,
             @Nullable String library,
             boolean ready,
@@ -52,18 +53,37 @@ record InstanceReporter(
             Map<String, LinkState> links,
             IncidentRecorder.@Nullable Budget budget,
             List<IncidentRecorder.Incident> incidents,
+            List<Crash> crashes,
             List<Task> tasks) {}
 
     record Task(String name, @Nullable Run last, @Nullable Instant next) {}
 
     record Run(Instant started, String member, ScheduledRun.Status status, int failures, String error) {}
 
-    /** Does not wait for the registration, and ignores a node that is stopping or already serves another context. */
-    void serve() {
-        service()
-                .serve(request -> report(MAX_TASKS_FOR_PEERS))
-                .onErrorComplete()
-                .subscribe();
+    record Crash(String id, String origin, String name, String address, Instant since) {}
+
+    final Grapevine node;
+    final IncidentRecorder recorder;
+
+    private final ObjectProvider<ScheduledTasks> tasks;
+    private final ObjectProvider<HealthDetails> details;
+    private final @Nullable String version;
+
+    InstanceReporter(
+            Grapevine node,
+            IncidentRecorder recorder,
+            ObjectProvider<ScheduledTasks> tasks,
+            ObjectProvider<HealthDetails> details,
+            @Nullable String version) {
+        this.node = node;
+        this.recorder = recorder;
+        this.tasks = tasks;
+        this.details = details;
+        this.version = version;
+    }
+
+    Mono<?> serve() {
+        return service().serve(request -> report(MAX_TASKS_FOR_PEERS));
     }
 
     private RequestService<String, JsonNode> service() {
@@ -103,6 +123,7 @@ record InstanceReporter(
             boolean ready = node.initialSync().isReady();
             return JsonMapper.shared()
                     .valueToTree(new Report(
+                            ActionArbiter.originOf(node.self()),
                             version,
                             library,
                             ready,
@@ -111,8 +132,24 @@ record InstanceReporter(
                             links,
                             recorder.budget,
                             recorder.incidents(),
+                            crashes(),
                             failingFirst));
         });
+    }
+
+    private List<Crash> crashes() {
+        return recorder.failures().stream()
+                .filter(failure -> failure.status() == MemberStatus.DEAD)
+                .map(failure -> {
+                    Member member = failure.member();
+                    return new Crash(
+                            member.id().toString(),
+                            ActionArbiter.originOf(member),
+                            member.name(),
+                            member.address().toString(),
+                            failure.since());
+                })
+                .toList();
     }
 
     private static Task view(ScheduledTask task) {

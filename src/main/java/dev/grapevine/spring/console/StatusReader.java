@@ -10,12 +10,14 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.membership.Quorum;
+import dev.grapevine.queue.JobInfo;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.replicated.StoreStats;
 import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.spring.console.IncidentRecorder.Failure;
+import dev.grapevine.spring.support.ManagedNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -31,16 +33,32 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** Builds the facts of one refresh on the calling thread. The page derives the problems from them. */
-record StatusReader(Grapevine node, InstanceReporter reporter, InstantSource clock) {
+/**
+ * Builds the answer to one poll of the page: the members with their reports, and the stores, queues and locks.
+ *
+ * <p>It reads immutable snapshots on the calling thread, and so does not delay the node's event loop. Every list has a
+ * limit, so an answer stays small in a large cluster. The page derives most problems from these facts. Only lagging
+ * replicas and troubled queues are selected here, because the page does not receive all of them.
+ */
+final class StatusReader {
 
     private static final int MAX_PROBLEMS = 10;
 
-    private static final int LAG_SECONDS = 30;
+    /** Outlasts the restart of a queue's only worker. */
+    private static final int UNSERVED_SECONDS = 10;
 
-    /** Three quarters of the limit of a queue with the default capacity. */
-    private static final long LARGE_QUEUE_BYTES =
-            Math.min(QueueOptions.defaults().capacityBytes(), SystemEnvironment.maxJobBytes() / 10 * 9) / 4 * 3;
+    /** A busy queue always has some jobs in their first backoff. */
+    private static final int MANY_RETRYING = 1_000;
+
+    /** Beyond so many jobs, a poll does not scan a queue to tell the waiting jobs from the running ones. */
+    private static final int MAX_SCANNED_JOBS = 10_000;
+
+    /** The limit of a queue with the default capacity. */
+    private static final long QUEUE_BYTES =
+            Math.min(QueueOptions.defaults().capacityBytes(), SystemEnvironment.maxJobBytes() / 10 * 9);
+
+    /** An epoch is the time of the start in milliseconds, unless the application has chosen a counter. */
+    private static final long MIN_START_MILLIS = 1_000_000_000_000L;
 
     /** The lists of problems do not depend on the filter. */
     record Status(
@@ -64,6 +82,7 @@ record StatusReader(Grapevine node, InstanceReporter reporter, InstantSource clo
             String address,
             MemberStatus status,
             @Nullable Instant since,
+            @Nullable Instant started,
             @Nullable Link link,
             boolean silent,
             @Nullable JsonNode report) {}
@@ -84,13 +103,25 @@ record StatusReader(Grapevine node, InstanceReporter reporter, InstantSource clo
 
     record LockRow(String name, @Nullable String holder, Instant since, long ageSeconds) {}
 
+    private final Grapevine node;
+    private final ManagedNode managed;
+    private final InstanceReporter reporter;
+    private final InstantSource clock;
+
+    StatusReader(ManagedNode managed, InstanceReporter reporter, InstantSource clock) {
+        this.node = reporter.node;
+        this.managed = managed;
+        this.reporter = reporter;
+        this.clock = clock;
+    }
+
     Status read(boolean canAct, String filter, @Nullable Integer limit) {
         List<MemberRow> members = members();
         Instant now = clock.instant();
         List<Comparison> comparisons = node.latestComparisons();
         List<Comparison> lagging = comparisons.stream() // one comparison alone may have met a write in flight
                 .filter(each -> each.differsSince() != null
-                        && each.differsSince().plusSeconds(LAG_SECONDS).isBefore(each.at()))
+                        && exceeds(each.differsSince(), each.at(), Threshold.REPLICA_LAG_SECONDS))
                 .sorted(comparing(Comparison::map))
                 .toList();
         Map<String, List<Agreement>> peers =
@@ -107,7 +138,7 @@ record StatusReader(Grapevine node, InstanceReporter reporter, InstantSource clo
                 node.self().id().toString(),
                 now,
                 canAct,
-                quorum(),
+                managed.quorum().orElse(null),
                 node.members().size(),
                 members,
                 Page.of(
@@ -146,14 +177,6 @@ record StatusReader(Grapevine node, InstanceReporter reporter, InstantSource clo
         return found;
     }
 
-    private @Nullable Quorum quorum() {
-        try {
-            return node.currentQuorum();
-        } catch (IllegalStateException noExpectedMembers) {
-            return null;
-        }
-    }
-
     /** Returns this member, its linked peers, further members up to the limit, and the dead that have no successor. */
     private List<MemberRow> members() {
         Member self = node.self();
@@ -171,7 +194,7 @@ record StatusReader(Grapevine node, InstanceReporter reporter, InstantSource clo
                 .toFuture()
                 .join();
         Map<Origin, Failure> failures = new HashMap<>();
-        for (Failure failure : reporter.recorder().failures()) {
+        for (Failure failure : reporter.recorder.failures()) {
             Member failed = failure.member();
             failures.put(failed.origin(), failure);
             if (failure.status() == MemberStatus.DEAD
@@ -199,6 +222,9 @@ record StatusReader(Grapevine node, InstanceReporter reporter, InstantSource clo
                 member.address().toString(),
                 failure == null ? MemberStatus.ALIVE : failure.status(),
                 failure == null ? null : failure.since(),
+                member.origin().epoch() < MIN_START_MILLIS
+                        ? null
+                        : Instant.ofEpochMilli(member.origin().epoch()),
                 link == null
                         ? null
                         : new Link(
@@ -214,14 +240,9 @@ record StatusReader(Grapevine node, InstanceReporter reporter, InstantSource clo
     private Agreement agreement(Comparison found) {
         long missing = found.missingHere() + found.missingThere();
         return new Agreement(
-                found.map(),
-                found.peer().id().toString(),
-                found.at(),
-                missing,
-                reporter.recorder().since(found));
+                found.map(), found.peer().id().toString(), found.at(), missing, reporter.recorder.since(found));
     }
 
-    /** A busy queue always has some jobs that wait or are in their first backoff. */
     private QueueRow row(QueueStats queue, Instant now) {
         Map<String, Long> jobs = Map.of(
                 "waiting", queue.waiting() - queue.running(),
@@ -236,15 +257,34 @@ record StatusReader(Grapevine node, InstanceReporter reporter, InstantSource clo
                 "dead",
                 queue.dead() > 0,
                 "failing",
-                queue.failing() > 0 || queue.retrying() >= 1_000,
+                queue.failing() > 0 || queue.retrying() >= MANY_RETRYING,
                 "unserved",
-                workers == 0 && age > 10,
+                workers == 0 && age > UNSERVED_SECONDS,
                 "overdue",
-                workers > 0 && age > 300,
+                workers > 0 && isOverdue(queue, now),
                 "large",
-                queue.bytes() > LARGE_QUEUE_BYTES));
+                queue.bytes() > Threshold.QUEUE_SHARE.value * QUEUE_BYTES));
         problems.values().removeIf(isPresent -> !isPresent);
         return new QueueRow(
                 queue.queue(), jobs, queue.bytes(), queue.waitingSince().orElse(null), workers, problems.keySet());
+    }
+
+    /** A running job is not overdue, however long it takes. Its timeout ends one that hangs. */
+    private boolean isOverdue(QueueStats queue, Instant now) {
+        if (queue.waiting() <= queue.running()
+                || !exceeds(queue.waitingSince().orElse(now), now, Threshold.JOB_DUE_SECONDS)) {
+            return false;
+        } else if (queue.waiting() + queue.delayed() + queue.retrying() + queue.dead() > MAX_SCANNED_JOBS) {
+            return true;
+        }
+        List<JobInfo> waiting = node.queueAdmin(queue.queue())
+                .jobs(JobInfo.State.WAITING)
+                .toFuture()
+                .join();
+        return !waiting.isEmpty() && exceeds(waiting.get(0).time(), now, Threshold.JOB_DUE_SECONDS);
+    }
+
+    private static boolean exceeds(Instant from, Instant to, Threshold seconds) {
+        return Duration.between(from, to).toSeconds() > seconds.value;
     }
 }

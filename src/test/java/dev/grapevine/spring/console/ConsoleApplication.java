@@ -8,9 +8,12 @@ import org.jspecify.annotations.NullMarked;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.boot.http.codec.CodecCustomizer;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.http.client.ReactorResourceFactory;
+import org.springframework.http.codec.json.JacksonJsonEncoder;
+import org.springframework.http.converter.json.JacksonJsonHttpMessageConverter;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.annotation.web.configuration.EnableWebSecurity;
 import org.springframework.security.config.annotation.web.reactive.EnableWebFluxSecurity;
@@ -57,6 +60,18 @@ class ConsoleApplication {
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     CorsFilter servletCors() {
         return new CorsFilter(request -> new CorsConfiguration().applyPermitDefaultValues());
+    }
+
+    @Bean
+    @ConditionalOnProperty("own-json")
+    JacksonJsonHttpMessageConverter servletJson() {
+        return new JacksonJsonHttpMessageConverter();
+    }
+
+    @Bean
+    @ConditionalOnProperty("own-json")
+    CodecCustomizer reactiveJson() {
+        return codecs -> codecs.customCodecs().register(new JacksonJsonEncoder());
     }
 
     private static UserDetails user(String name, String role) {

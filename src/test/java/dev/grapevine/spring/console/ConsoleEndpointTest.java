@@ -12,9 +12,11 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.queue.JobOptions;
 import dev.grapevine.queue.WorkQueue;
+import dev.grapevine.spring.support.ManagedNode;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -102,9 +104,10 @@ class ConsoleEndpointTest {
 
             assertThat(console.get("/status").statusCode()).isEqualTo(401);
             HttpResponse<String> page = console.get("", ann);
-            assertThat(page.body()).contains("src=\"./cluster/assets/console.js\"");
+            assertThat(page.body()).contains("src=\"./cluster/assets/fallback.js\"");
             assertThat(page.headers().firstValue("Content-Security-Policy").orElseThrow())
-                    .startsWith("default-src 'none'; script-src 'self';");
+                    .matches("default-src 'none'; script-src 'self' 'sha256-[^']+'; style-src 'self' 'sha256-[^']+';.*")
+                    .doesNotContain("unsafe");
             assertThat(console.get("/assets/console.js", ann)
                             .headers()
                             .firstValue("Content-Type")
@@ -181,11 +184,87 @@ class ConsoleEndpointTest {
                 "management.endpoints.web.path-mapping.grapevineconsole=/")) {
             console.path = "";
 
-            assertThat(console.get("/", "Accept", "text/html").body()).contains("src=\"././assets/console.js\"");
+            assertThat(console.get("/", "Accept", "text/html").body()).contains("src=\"././assets/fallback.js\"");
             assertThat(console.get("/assets/console.js").headers().map()).containsKey("content-security-policy");
             console.portProperty = "local.server.port";
             assertThat(console.get("/assets/console.js").headers().map()).doesNotContainKey("content-security-policy");
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theApplicationsOwnJsonConverterDoesNotChangeTheAnswers(boolean hasManagementPort) {
+        try (ConsoleClient console = run(
+                UNRESTRICTED,
+                "own-json=true",
+                hasManagementPort ? "management.server.port=0" : "unused=",
+                hasManagementPort ? "management.server.address=127.0.0.1" : "unused=")) {
+            assertThat(console.json("/status").required("cluster").asString()).isEqualTo("shop");
+            assertThat(console.get("/status")
+                            .headers()
+                            .firstValue("Content-Type")
+                            .orElseThrow())
+                    .startsWith("application/json");
+            assertThat(console.post("cancel-job", JOB)).isEqualTo("200 {\"changed\":0}");
+            assertThat(console.post("explode", "{}")).startsWith("400 {");
+        }
+    }
+
+    @Test
+    void anActionWithAKeyRunsOnceWhicheverInstancesReceiveIt() {
+        try (ConsoleClient one = run(UNRESTRICTED);
+                ConsoleClient other =
+                        run(UNRESTRICTED, "grapevine.seeds=" + one.node.self().address())) {
+            WorkQueue<String> queue = enqueue(one);
+            String request = JOB.replace("}", ",\"key\":\"" + ActionArbiter.originOf(one.node.self()) + "/1\"}");
+            String[] keyed = {"Accept", "application/vnd.grapevine.keyed+json"};
+            Await.until("the initial sync", () -> other.node.initialSync().isReady());
+
+            assertThat(other.post("cancel-job", request, keyed)).isEqualTo("200 {\"changed\":1}");
+            enqueue(one);
+
+            assertThat(one.post("cancel-job", request, keyed)).isEqualTo("200 {\"repeated\":true}");
+            assertThat(other.post("cancel-job", request, keyed)).isEqualTo("200 {\"repeated\":true}");
+            assertThat(other.post("cancel-job", request.replace("/1", "0/1"), keyed))
+                    .as("a key of another epoch")
+                    .startsWith("503")
+                    .contains("\"retryable\":true");
+            assertThat(queue.stats().delayed()).isOne();
+        }
+    }
+
+    @Test
+    void aJobIsOverdueAfterFifteenMinutesOfWaitingButNotOfRunning() {
+        try (ConsoleClient console = run(READ_ONLY, "grapevine.drain-timeout=0s")) {
+            WorkQueue<String> queue = console.node.queue("reports", Codecs.utf8());
+            queue.work(1, job -> Mono.never()).block(Await.PATIENCE);
+            queue.enqueue("long").block(Await.PATIENCE);
+            Await.until(
+                    "the start",
+                    () -> console.json("/jobs?name=reports&state=running")
+                                            .required("total")
+                                            .asInt()
+                                    == 1
+                            && queue.stats().running() == 1);
+            Instant started = Instant.now();
+            assertThat(problemsAt(console, started.plus(Duration.ofMinutes(90))))
+                    .isEmpty();
+
+            queue.enqueue("behind").block(Await.PATIENCE);
+            Await.until("the second job", () -> queue.stats().waiting() == 2);
+
+            assertThat(problemsAt(console, started.plusMillis(900_900))).isEmpty();
+            assertThat(problemsAt(console, started.plus(Duration.ofMinutes(16))))
+                    .containsExactly("overdue");
+        }
+    }
+
+    private static List<String> problemsAt(ConsoleClient console, Instant now) {
+        StatusReader reader = new StatusReader(
+                console.context.getBean(ManagedNode.class), console.context.getBean(InstanceReporter.class), () -> now);
+        return reader.read(false, "", null).troubled().items().stream()
+                .flatMap(queue -> queue.problems().stream())
+                .toList();
     }
 
     @Test

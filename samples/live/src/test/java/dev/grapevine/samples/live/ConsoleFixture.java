@@ -4,8 +4,11 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.queue.JobOptions;
 import dev.grapevine.queue.NonRetryableException;
+import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.spring.handler.GrapevineScheduled;
+import java.io.UncheckedIOException;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -41,6 +44,12 @@ class ConsoleFixture {
                         ? Mono.error(new NonRetryableException(job.value().startsWith("<") ? job.value() : ERROR))
                         : Mono.empty())
                 .block();
+        grapevine
+                .queue("invoices", Codecs.utf8())
+                .work(job -> Mono.error(new UncheckedIOException(
+                        "I/O error on POST request for \"https://api.billing.example.com/v3/shops/main/invoices/drafts\"",
+                        new UnknownHostException("api.billing.example.com"))))
+                .block();
     }
 
     @GrapevineScheduled(name = "daily-digest", fixedRate = "24h")
@@ -60,6 +69,17 @@ class ConsoleFixture {
     @PostMapping("/fixture/outage")
     Mono<Void> outage(@RequestParam boolean on) {
         return (on ? outage.enable() : outage.disable()).then(outage.awaitConverged(Duration.ofSeconds(30)));
+    }
+
+    @PostMapping("/fixture/invoice")
+    Mono<String> enqueueFailing() {
+        Duration backoff = Duration.ofHours(1);
+        return grapevine
+                .queue(
+                        "invoices",
+                        Codecs.utf8(),
+                        QueueOptions.<String>defaults().withBackoff(backoff, backoff))
+                .enqueue("draft", JobOptions.defaults().withId("invoice-1"));
     }
 
     @PostMapping("/fixture/mails")

@@ -177,6 +177,62 @@ class ConsolePageTest {
 
     @Test
     @Order(6)
+    void aRetryingJobShowsItsRootCauseAndRunsOnceAlthoughAnAnswerIsLost() throws Exception {
+        send(0, "POST", "fixture/invoice", "");
+        press("Show 1 retrying jobs of invoices");
+        awaitText("jobs", "caused by UnknownHostException: api.billing.example.com");
+        shoot("console-retrying", "light", 1180);
+
+        proxy.losesAnswer.set(true);
+        press("Run now: invoice-1");
+        confirm();
+
+        awaitText("result", "started once, but its answer was lost");
+        awaitText("jobs", "draft\n2 in ");
+        press("Delete: invoice-1");
+        confirm();
+        awaitText("result", "The job is deleted");
+    }
+
+    @Test
+    @Order(7)
+    void thePageOpensAndActsWhileAnInstanceAnswers503() throws Exception {
+        proxy.failsAssets = true;
+        browser.navigate().refresh();
+        proxy.unavailable = 2;
+        press("Show 44 delayed jobs of mails");
+
+        for (int job = 2; job <= 4; job++) {
+            press("Run now: reminder-" + job);
+            confirm();
+            awaitText("jobs", "1 to 20 of " + (45 - job));
+            awaitText("result", "The job is due now");
+        }
+
+        awaitText("problems", "failed. An instance is unavailable (HTTP 503)");
+        assertThat(browser.findElement(By.id("stale")).isDisplayed()).isFalse();
+        browser.findElement(By.cssSelector("[data-key=close]")).sendKeys(Keys.ENTER);
+        shoot("console-unavailable", "light", 1180);
+        proxy.unavailable = -1;
+        proxy.failsAssets = false;
+    }
+
+    @Test
+    @Order(8)
+    void thePageWorksIfAProxysPolicyForbidsInlineScripts() {
+        proxy.policy = "default-src 'self'";
+        browser.navigate().refresh();
+        proxy.policy = "";
+
+        awaitText("problems", "All is well");
+        await("the styles", () -> browser.findElement(By.tagName("main"))
+                .getCssValue("display")
+                .equals("grid"));
+        browser.navigate().refresh();
+    }
+
+    @Test
+    @Order(9)
     void anIsolatedInstanceIsNamedFromTheLargerSide() throws Exception {
         send(2, "PUT", "api/link", "{\"cut\":true}");
 
@@ -191,7 +247,34 @@ class ConsolePageTest {
     }
 
     @Test
-    @Order(7)
+    @Order(10)
+    void crashesStayListedAfterTheRestartsOnEveryInstance() throws Exception {
+        for (int crash = 0; crash < 2; crash++) {
+            cluster.kill(1);
+            cluster.start(1);
+            await("the restart", () -> cluster.answers(1));
+        }
+
+        browser.get(cluster.instance(1).url() + "actuator/grapevineconsole");
+        awaitText("problems", "live-2 crashed 2 times");
+
+        assertThat(text("source")).contains("live-2");
+        assertThat(uptimeOf("live-2")).isLessThan(uptimeOf("live-1"));
+        shoot("console-crashes", "light", 1180);
+        browser.get(proxy.url() + "/actuator/grapevineconsole");
+        awaitText("problems", "live-2 crashed 2 times");
+    }
+
+    private static Duration uptimeOf(String member) {
+        String[] uptime = browser.findElement(
+                        By.xpath("//*[@id='members']//tr[td/span='" + member + "']/td[@data-label='Uptime']"))
+                .getText()
+                .split(" ", -1);
+        return Duration.ofSeconds(Long.parseLong(uptime[0]) * (uptime[1].equals("min") ? 60 : 1));
+    }
+
+    @Test
+    @Order(11)
     void killedInstancesCostTheMajorityAndThenTheDataIsStale() throws Exception {
         cluster.kill(1);
         awaitText("problems", "live-2 was declared dead");
