@@ -41,7 +41,7 @@ public final class Replicas {
      * <p>Any two majorities intersect, so a member that {@linkplain ReplicatedMap#caughtUp catches up} with one sees
      * every write that another has applied.
      *
-     * <p>The call first waits until the node is ready. See {@code docs/reference/maps.md#exceptions-to-majorities} for
+     * <p>The call first waits until the node is ready. See {@code docs/reference/leases.md#exceptions-to-majorities} for
      * the limits of the guarantee.
      *
      * @return the consistency level; a node rejects it unless the expected number of members is configured
