@@ -115,7 +115,7 @@ async function perform(request, label) {
   report('Working…', 'plain');
   const arbiters = shown.members.filter(member => member.report?.origin && member.report.health.state !== 'LEFT');
   await act(request, (arbiters.find(member => member.id === latest.self) ?? arbiters[0])?.report.origin).then(
-    ({changed}) => report(changed == null ? 'The action was started once, but its answer was lost. Check the result.' : describe(changed), changed == null ? 'warning' : 'good', 6000),
+    ({changed}) => report(changed == null ? 'The answer was lost. The action has probably run, and was not repeated. Check the result.' : describe(changed), changed == null ? 'warning' : 'good', changed == null ? 20000 : 6000),
     error => report(`${label} failed: ${error.message}.`, 'critical', 20000));
   await refresh(true);
   if (document.activeElement === document.body && request.id) byId('jobs').focus({preventScroll: true}); // its row is gone

@@ -70,7 +70,7 @@ export async function act({action, name, id}, arbiter) {
   const post = value => {
     document.cookie = `grapevine-origin=${location.origin}; path=/; max-age=10; samesite=strict`; // see ConsoleGuard
     const headers = {'Content-Type': 'application/json', ...key && {Accept: KEYED_JSON}, ...header && {[header]: value}};
-    return exchange(`${ENDPOINT}${action}`, {method: 'POST', body: JSON.stringify({name, id, key}), headers}, 60000);
+    return exchange(`${ENDPOINT}${action}`, {method: 'POST', body: JSON.stringify({name, id, key}), headers}, key ? 10000 : 60000);
   };
   try {
     const {body} = await repeat(key ? ACTION_ATTEMPTS : 1, async () => {

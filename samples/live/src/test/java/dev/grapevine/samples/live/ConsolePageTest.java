@@ -187,7 +187,7 @@ class ConsolePageTest {
         press("Run now: invoice-1");
         confirm();
 
-        awaitText("result", "started once, but its answer was lost");
+        awaitText("result", "The answer was lost");
         awaitText("jobs", "draft\n2 in ");
         press("Delete: invoice-1");
         confirm();
