@@ -10,7 +10,7 @@ const INTERVAL = 2000;
 /** For each action: the question to ask first, and the message for the number of changes. */
 const ACTIONS = {
   'retry-job': () => [null, n => n ? 'The job is enqueued again.' : 'The job is no longer dead.'],
-  'run-job': ({id}) => [`Run the job “${id}” now?`, n => n ? 'The job is due now.' : 'The job is already due, or has ended.'],
+  'run-job': ({id}) => [`Run the job “${id}” now?`, n => n ? 'The job is due now. It starts when a worker is free, and after the earlier jobs of its key.' : 'The job is already due, or has ended.'],
   'drop-job': ({id}) => [`Delete the dead job “${id}”? This cannot be undone.`, n => n ? 'The job is deleted.' : 'The job is no longer dead.'],
   'cancel-job': ({id}) => [`Delete the job “${id}”? This cannot be undone. An attempt that has started finishes.`, n => n ? 'The job is deleted.' : 'The job has already ended.'],
   'retry-dead-jobs': ({name}) => [`Run all dead jobs of “${name}” again?`, n => `Enqueued ${count(n, 'job')} again.`],

@@ -174,7 +174,7 @@ function* queueProblems(status) {
         show('dead'), actionButton(status, 'Retry all', 'retry-dead-jobs', name)],
       failing: () => [`has ${count(Math.max(jobs.failing, jobs.retrying), 'failing job')}`, 'Read the errors, and fix the cause before the attempts are used up.', show('retrying')],
       unserved: () => [`has ${count(jobs.waiting, 'waiting job')} and no worker`, 'Start a worker, or check the name of the queue. The jobs are stored meanwhile.', show('waiting')],
-      overdue: () => [`has a job that has waited for over ${duration(THRESHOLDS.JOB_DUE_SECONDS)}`, 'Look for a running job that hangs, add workers, or raise their concurrency.', show('waiting')],
+      overdue: () => [`has a job that has waited for over ${duration(THRESHOLDS.JOB_DUE_SECONDS)}`, 'If it has a key, look for a retrying or running job with the same key. Otherwise add workers, or raise their concurrency.', show('waiting')],
       large: () => [`takes ${size(bytes)}, which is at or near the default limit`, 'At its limit, enqueue fails. Add workers, drop dead jobs, or raise the heap and the capacity.']
     };
     for (const problem of problems.filter(each => describe[each])) {

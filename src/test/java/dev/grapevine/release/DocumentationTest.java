@@ -70,7 +70,7 @@ class DocumentationTest {
 
     @Test
     void everyTestThatAPageNamesExists() {
-        List<String> tests = files("src/test").stream()
+        List<String> tests = files("src/test", "samples").stream()
                 .map(file -> file.getFileName().toString())
                 .toList();
         assertThat(pages())

@@ -237,6 +237,6 @@ final class ConsoleEndpoint {
     }
 
     private static WebEndpointResponse<byte[]> respond(int status, String type, byte[] body) {
-        return new WebEndpointResponse<>(body, status, new MimeType(MimeType.valueOf(type), UTF_8));
+        return ConsoleGuard.respond(status, new MimeType(MimeType.valueOf(type), UTF_8), body);
     }
 }

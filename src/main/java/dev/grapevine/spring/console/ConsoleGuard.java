@@ -3,24 +3,23 @@ package dev.grapevine.spring.console;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.MethodParameter;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
-import org.springframework.http.MediaType;
-import org.springframework.http.converter.HttpMessageConverter;
-import org.springframework.http.server.ServerHttpResponse;
 import org.springframework.http.server.reactive.ServerHttpRequest;
-import org.springframework.web.bind.annotation.ControllerAdvice;
+import org.springframework.util.MimeType;
+import org.springframework.web.context.request.RequestAttributes;
+import org.springframework.web.context.request.RequestContextHolder;
 import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebFilter;
 import org.springframework.web.server.WebFilterChain;
 import org.springframework.web.servlet.HandlerInterceptor;
-import org.springframework.web.servlet.mvc.method.annotation.ResponseBodyAdvice;
 import org.springframework.web.util.pattern.PathPattern;
 import reactor.core.publisher.Mono;
 
@@ -32,7 +31,7 @@ import reactor.core.publisher.Mono;
  */
 final class ConsoleGuard {
 
-    private static final String ADMITTED = ConsoleGuard.class.getName();
+    private static final Logger LOG = LoggerFactory.getLogger(ConsoleGuard.class);
     private static final String TOKEN_PARAMETER = "csrf";
     private static final String TOKEN_HEADER = "Grapevine-Csrf";
     private static final Map<String, String> HEADERS = Map.of(
@@ -43,7 +42,30 @@ final class ConsoleGuard {
             HttpHeaders.CACHE_CONTROL,
             "no-store");
 
+    private interface ResponseWriter {
+        void write(int status, MimeType type, byte[] body) throws IOException;
+    }
+
     private ConsoleGuard() {}
+
+    /**
+     * Under Spring MVC, writes the response directly. The application's own message converters may encode bytes in Base64,
+     * or support none.
+     */
+    static WebEndpointResponse<byte[]> respond(int status, MimeType type, byte[] body) {
+        RequestAttributes request = RequestContextHolder.getRequestAttributes();
+        if (request != null
+                && request.getAttribute(ResponseWriter.class.getName(), RequestAttributes.SCOPE_REQUEST)
+                        instanceof ResponseWriter writer) {
+            try {
+                writer.write(status, type, body);
+            } catch (IOException e) {
+                LOG.debug("The console's client has gone", e);
+            }
+            return new WebEndpointResponse<>(status);
+        }
+        return new WebEndpointResponse<>(body, status, type);
+    }
 
     /** CORS settings may let another site send JSON, so the content type alone is no protection. */
     private static boolean admit(
@@ -95,37 +117,14 @@ final class ConsoleGuard {
             if (token != null && request.getParameter(TOKEN_PARAMETER) != null) {
                 response.setHeader(TOKEN_HEADER, Tokens.describe(token));
             }
-            request.setAttribute(ADMITTED, true);
+            ResponseWriter writer = (status, type, body) -> {
+                response.setStatus(status);
+                response.setContentType(type.toString());
+                response.setContentLength(body.length);
+                response.getOutputStream().write(body);
+            };
+            request.setAttribute(ResponseWriter.class.getName(), writer);
             return true;
-        }
-    }
-
-    /** Writes the console's bytes itself, because an application's own JSON converter would encode them in Base64. */
-    @ControllerAdvice
-    static final class ServletBodyWriter implements ResponseBodyAdvice<Object> {
-
-        @Override
-        public boolean supports(MethodParameter returnType, Class<? extends HttpMessageConverter<?>> converter) {
-            return true;
-        }
-
-        @Override
-        public @Nullable Object beforeBodyWrite(
-                @Nullable Object body,
-                MethodParameter returnType,
-                MediaType type,
-                Class<? extends HttpMessageConverter<?>> converter,
-                org.springframework.http.server.ServerHttpRequest request,
-                ServerHttpResponse response) {
-            if (!(body instanceof byte[] bytes && request.getAttributes().containsKey(ADMITTED))) {
-                return body;
-            }
-            try {
-                response.getBody().write(bytes);
-                return null;
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
         }
     }
 

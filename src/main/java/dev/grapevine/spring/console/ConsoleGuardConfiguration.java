@@ -28,12 +28,6 @@ class ConsoleGuardConfiguration {
     static class Mvc {
         @Bean
         @ConditionalOnBean(ConsoleEndpoint.class)
-        ConsoleGuard.ServletBodyWriter grapevineConsoleBodyWriter() {
-            return new ConsoleGuard.ServletBodyWriter();
-        }
-
-        @Bean
-        @ConditionalOnBean(ConsoleEndpoint.class)
         MappedInterceptor grapevineConsoleInterceptor(ConsoleEndpoint console) {
             return new MappedInterceptor(new String[] {console.pattern()}, new ConsoleGuard.ServletInterceptor());
         }

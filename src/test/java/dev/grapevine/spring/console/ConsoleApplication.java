@@ -4,6 +4,7 @@ import static org.springframework.security.config.Customizer.withDefaults;
 
 import dev.grapevine.spring.handler.GrapevineScheduled;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -13,6 +14,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.http.client.ReactorResourceFactory;
 import org.springframework.http.codec.json.JacksonJsonEncoder;
+import org.springframework.http.converter.HttpMessageConverter;
 import org.springframework.http.converter.json.JacksonJsonHttpMessageConverter;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.annotation.web.configuration.EnableWebSecurity;
@@ -27,6 +29,7 @@ import org.springframework.security.web.server.SecurityWebFilterChain;
 import org.springframework.web.cors.CorsConfiguration;
 import org.springframework.web.cors.reactive.CorsWebFilter;
 import org.springframework.web.filter.CorsFilter;
+import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
 /** An application with a failing task, and optionally Spring Security or CORS for all origins, for WebFlux or MVC. */
 @NullMarked
@@ -66,6 +69,19 @@ class ConsoleApplication {
     @ConditionalOnProperty("own-json")
     JacksonJsonHttpMessageConverter servletJson() {
         return new JacksonJsonHttpMessageConverter();
+    }
+
+    @Bean
+    @ConditionalOnProperty("only-json")
+    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+    WebMvcConfigurer onlyJson() {
+        return new WebMvcConfigurer() {
+            @Override
+            @SuppressWarnings("removal") // applications still use it
+            public void configureMessageConverters(List<HttpMessageConverter<?>> converters) {
+                converters.add(new JacksonJsonHttpMessageConverter());
+            }
+        };
     }
 
     @Bean

@@ -192,13 +192,15 @@ class ConsoleEndpointTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void theApplicationsOwnJsonConverterDoesNotChangeTheAnswers(boolean hasManagementPort) {
-        try (ConsoleClient console = run(
-                UNRESTRICTED,
+    @ValueSource(
+            strings = {
                 "own-json=true",
-                hasManagementPort ? "management.server.port=0" : "unused=",
-                hasManagementPort ? "management.server.address=127.0.0.1" : "unused=")) {
+                "only-json=true",
+                "own-json=true management.server.port=0 management.server.address=127.0.0.1"
+            })
+    void theApplicationsOwnJsonConverterDoesNotChangeTheAnswers(String properties) {
+        try (ConsoleClient console = run((UNRESTRICTED + " " + properties).split(" ", -1))) {
+            assertThat(console.get("").body()).startsWith("<!doctype html>");
             assertThat(console.json("/status").required("cluster").asString()).isEqualTo("shop");
             assertThat(console.get("/status")
                             .headers()
