@@ -245,6 +245,11 @@ class SwarmRegressionTest {
         verify(plan(2003712L, 6, LOW_MAX_PEERS, RATE_LIMITS).fault(PARTITION, 26077, 20723, 1, 2, 3, 4, 5));
     }
 
+    @Test
+    void aRateLimitHoldsWhenTheRedialsAfterALongPauseReorderCalls() {
+        verify(Plan.draw(1958));
+    }
+
     private static void verify(Plan plan) {
         assertThat(new SwarmRun(plan).execute().audit.violations).isEmpty();
     }

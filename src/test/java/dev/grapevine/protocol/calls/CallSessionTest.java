@@ -24,6 +24,7 @@ import dev.grapevine.protocol.frame.CallMessage.Sync;
 import dev.grapevine.protocol.frame.CallMessage.Synced;
 import dev.grapevine.protocol.frame.CallSegment;
 import dev.grapevine.protocol.step.CallCommand;
+import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.CallEvent.Abort;
 import dev.grapevine.protocol.step.CallEvent.Cause;
 import dev.grapevine.protocol.step.CallEvent.Completed;
@@ -72,7 +73,7 @@ class CallSessionTest {
     }
 
     @Test
-    void segmentsOutOfOrderAndDuplicatesAreAcknowledgedButNotDelivered() {
+    void anEarlySegmentWaitsForItsTurnAndADuplicateIsOnlyAcknowledged() {
         node.apply(new CallCommand.Serve(1, SERVICE, 64));
         node.takeEvents();
         node.linkUp(PEER);
@@ -81,13 +82,15 @@ class CallSessionTest {
 
         CallSegment first = new CallSegment(7, 1, 1, 1, List.of(call(11, SERVICE)));
         node.receive(PEER, first);
-        assertThat(node.takeExecute().call()).isEqualTo(call(11, SERVICE));
+        assertThat(node.takeEvents())
+                .map(event -> ((CallEvent.Execute) event).call())
+                .containsExactly(call(11, SERVICE), call(12, SERVICE));
         node.advance(CoreDriver.TICK_MILLIS);
         node.takeSegments(PEER);
 
         node.receive(PEER, first);
         node.advance(CoreDriver.TICK_MILLIS);
-        assertThat(node.takeSegments(PEER)).containsExactly(new CallSegment(1, 7, 0, 1, List.of()));
+        assertThat(node.takeSegments(PEER)).containsExactly(new CallSegment(1, 7, 0, 2, List.of()));
         assertThat(node.takeEvents()).isEmpty();
         assertThat(node.rejections).isEmpty();
     }
