@@ -68,7 +68,9 @@ final class StateFiller {
         writeUntil(StateFullException.class, writer(shape, node));
         settle(shape, nodes);
         long stores = node.storeStats().stream().mapToLong(StoreStats::bytes).sum();
-        Await.until("the size is reported", () -> estimate.get() > stores);
+        // The size is reported at a tick. An earlier report also exceeds the stores, by the reserve for recent writes.
+        double full = 0.7 * Runtime.getRuntime().maxMemory() / nodes.size();
+        Await.until("the size is reported", () -> estimate.get() > stores && estimate.get() >= full);
         System.out.println("RESULT " + estimate.get() * nodes.size() + " " + (usedHeap() - before) + " "
                 + Runtime.getRuntime().maxMemory());
         Runtime.getRuntime().halt(0);
