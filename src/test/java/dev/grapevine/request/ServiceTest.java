@@ -472,6 +472,36 @@ class ServiceTest {
     }
 
     @Test
+    void callsThatAwaitALinkWhenTheirNodeStopsFailAsNotRun() {
+        SimulatedCluster large = SimulatedCluster.builder()
+                .members(12)
+                .seed(7)
+                .settings(NodeSettings.DEFAULT.withOverlay(
+                        overlay -> overlay.withMaxPeers(4).withViews(views -> views.withViews(4, 12))))
+                .start();
+        large.awaitMembership(LIMIT);
+        Function<Integer, Service<String, String>> echo =
+                member -> large.node(member).service("echo", Codecs.utf8(), Codecs.utf8());
+        large.await(echo.apply(11).serve(request -> Mono.just("")), LIMIT);
+        Service<String, String> patient =
+                echo.apply(0).with(CallOptions.defaults().withTimeout(LIMIT));
+        large.advance(Duration.ofSeconds(30));
+        large.partition(Set.of(0), Set.copyOf(IntStream.range(1, 12).boxed().toList()));
+        List<Throwable> errors = new ArrayList<>();
+        patient.stream("").subscribe(null, errors::add);
+        patient.request("").subscribe(null, errors::add);
+        patient.requestAll("").subscribe(answer -> errors.add(answer.error()), errors::add);
+        large.advance(Duration.ofMillis(100));
+
+        large.await(large.node(0).stop(), LIMIT);
+        large.advance(Duration.ofMillis(100));
+
+        assertThat(errors).hasSize(3).allSatisfy(error -> assertThat(error)
+                .isInstanceOf(NoResponderException.class)
+                .hasMessage("No responder of service 'echo' was reachable before the deadline of this node's stop"));
+    }
+
+    @Test
     void callsBeyondTheInFlightLimitFailAndTheLimitRecovers() {
         serve(1, request -> after(1_000, ""));
         String large = "x".repeat(4 << 20);

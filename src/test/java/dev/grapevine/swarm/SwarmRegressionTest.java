@@ -250,6 +250,16 @@ class SwarmRegressionTest {
         verify(Plan.draw(1958));
     }
 
+    @Test
+    void aRequestThatSeeksAResponderDuringAStopFailsWithATypedError() {
+        verify(plan(1113524L, 6, REQUESTS, JOBS, LOW_MAX_PEERS, CLOCK_SKEW)
+                .fault(DEPLOY, 16476, 2985, 0)
+                .fault(KILL, 7674, 21317, 0)
+                .fault(FULL_DISK, 16516, 1367, 5)
+                .fault(PARTITION_PAIR, 28791, 19910, 4)
+                .fault(ONE_WAY, 16597, 15540, 5, 2));
+    }
+
     private static void verify(Plan plan) {
         assertThat(new SwarmRun(plan).execute().audit.violations).isEmpty();
     }

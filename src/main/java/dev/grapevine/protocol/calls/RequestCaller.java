@@ -331,7 +331,13 @@ final class RequestCaller {
 
     /** Fails the streams, or all requests. */
     void stop(boolean onlyStreams) {
-        select(call -> call.isStream() || !onlyStreams).forEach(call -> abort(call, Cause.STOPPED, Bytes.EMPTY));
+        for (OpenRequest call : select(any -> any.isStream() || !onlyStreams)) {
+            if (call.responder == null) {
+                fail(call, Cause.UNREACHABLE, Bytes.utf8(" of this node's stop"));
+            } else {
+                abort(call, Cause.STOPPED, Bytes.EMPTY);
+            }
+        }
     }
 
     private List<OpenRequest> select(Predicate<OpenRequest> condition) {

@@ -203,6 +203,7 @@ record ServiceView<Q, R>(
                 .defaultIfEmpty(new Answer<>(member, null, null))
                 .onErrorResume(RequestException.class, error -> Mono.just(new Answer<>(member, null, error)))
                 .filter(answer -> !(answer.error() instanceof NoResponderException)
+                        || context.gateway().isClosed() // a stopped node lists no responders
                         || responders().stream().anyMatch(other -> other.id().equals(member.id())));
     }
 
