@@ -199,7 +199,9 @@ final class CacheLease {
     }
 
     private @Nullable String obstacle() {
-        if (!node.initialSync().isReady()) {
+        if (tracker.hasNegativeWait) {
+            return "grapevine.eviction-wait is negative. Set it to 0 or more";
+        } else if (!node.initialSync().isReady()) {
             return "it has not completed its initial sync";
         } else if (node.currentState() == JoinState.SUPERSEDED
                 || node.currentHealth().isolated()) {

@@ -86,6 +86,9 @@ final class ChangeTracker {
     final PeerConfirmer<LeaseMessage> confirmer;
     final Duration leaseLength;
 
+    /** Commits then do not wait, as with 0, and this instance does not read from its cache. */
+    final boolean hasNegativeWait;
+
     private final AtomicBoolean hasWarned = new AtomicBoolean();
     private final AtomicBoolean isReleasePlanned = new AtomicBoolean();
     private final AtomicBoolean owesRelease = new AtomicBoolean();
@@ -96,9 +99,10 @@ final class ChangeTracker {
 
     ChangeTracker(Grapevine node, SharedCaches caches, Duration wait, Duration replicaLag, Scheduler scheduler) {
         this.node = node;
-        this.wait = wait;
+        this.hasNegativeWait = wait.isNegative();
+        this.wait = hasNegativeWait ? Duration.ZERO : wait;
         this.scheduler = scheduler;
-        this.leaseLength = wait.isZero() ? ReadLease.LENGTH : wait;
+        this.leaseLength = this.wait.isZero() ? ReadLease.LENGTH : wait;
         this.slots = new SlotTable(replicaLag, scheduler.now(TimeUnit.NANOSECONDS));
         this.writers = new WriterTable(slots);
         this.service = node.service(InternalNames.HIBERNATE_LEASES, LeaseMessage.CODEC, LeaseMessage.CODEC);

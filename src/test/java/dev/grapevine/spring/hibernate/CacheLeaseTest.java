@@ -17,6 +17,7 @@ import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.slf4j.Logger;
 import reactor.core.publisher.Flux;
 
 /** When a member may use its cache, in virtual time. */
@@ -32,6 +33,7 @@ class CacheLeaseTest {
     private final Map<Integer, ChangeTracker> trackers = new HashMap<>();
     private SimulatedCluster cluster;
     private boolean checksMembers = true;
+    private Duration evictionWait = LENGTH;
 
     private void start(SimulatedClusterBuilder builder) {
         cluster = builder.start();
@@ -42,7 +44,7 @@ class CacheLeaseTest {
     private void open(int member, String... roles) {
         SharedCaches caches = new SharedCaches(cluster.node(member), cluster.scheduler(member));
         ChangeTracker tracker =
-                new ChangeTracker(cluster.node(member), caches, LENGTH, Duration.ZERO, cluster.scheduler(member));
+                new ChangeTracker(cluster.node(member), caches, evictionWait, Duration.ZERO, cluster.scheduler(member));
         CacheLease lease = new CacheLease(new ManagedNode(cluster.node(member)), caches, tracker, checksMembers, false);
         List.of(roles).forEach(lease::add);
         trackers.put(member, tracker);
@@ -182,6 +184,42 @@ class CacheLeaseTest {
                 .contains(cluster.node(1).self().name(), "check-members=false");
         open(1, "products");
         assertThat(coversAfter(0, PRODUCTS, ofSeconds(1))).isTrue();
+    }
+
+    private void startTwoWithANegativeWaitOnTheSecond() {
+        start(SimulatedCluster.builder().members(2));
+        open(0, "products");
+        evictionWait = ofMillis(-1);
+        open(1, "products");
+    }
+
+    @Test
+    void aNegativeEvictionWaitCausesABypassAndOneWarning() {
+        startTwoWithANegativeWaitOnTheSecond();
+
+        List<String> lines = LogLines.of(Logger.ROOT_LOGGER_NAME, () -> {
+            for (int commit = 0; commit < 3; commit++) {
+                assertThat(coversAfter(1, PRODUCTS, ofSeconds(10))).isFalse();
+                trackers.get(1).publishAndAwait(List.of(SlotTable.slot(PRODUCTS, 1L)));
+            }
+        });
+
+        assertThat(lines).singleElement().asString().contains("bypasses", "grapevine.eviction-wait is negative");
+    }
+
+    @Test
+    void thePeersOfAMemberWithANegativeEvictionWaitKeepCachingAndGetItsEvictions() {
+        startTwoWithANegativeWaitOnTheSecond();
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(1))).isTrue();
+        int slot = SlotTable.slot(PRODUCTS, 1L);
+        long loaded = trackers.get(0).now();
+
+        trackers.get(1).publishAndAwait(List.of(slot));
+
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(1))).isTrue();
+        assertThat(cutoff(0, slot))
+                .isGreaterThan(loaded)
+                .isLessThan(trackers.get(0).now());
     }
 
     @Test
