@@ -44,7 +44,13 @@ public enum GoldenDirectory {
      * The ends and failures of task runs, and the errors of retrying jobs, written by 8a5e89d1 on three members. The
      * directory was copied at 00:31:00, while another member ran a task.
      */
-    RELEASE_0_7("release-0.7.0");
+    RELEASE_0_7("release-0.7.0"),
+
+    /**
+     * Touches with a duration, jobs that were made due, and a retrying job's root cause, written by 2247f0d5 on three
+     * members. The directory was copied at 00:15:00.
+     */
+    RELEASE_0_8("release-0.8.0");
 
     private final String folder;
 
