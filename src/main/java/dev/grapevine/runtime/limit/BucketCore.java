@@ -10,7 +10,6 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.runtime.limit.BucketCall.Command;
 import dev.grapevine.runtime.limit.BucketMessage.Item;
 import dev.grapevine.runtime.limit.BucketPeer.Exchange;
-import dev.grapevine.runtime.limit.BucketPeer.Release;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -279,12 +278,9 @@ final class BucketCore {
         return command.awaited > 0;
     }
 
-    /** 0.7.0 deletes what it hands over. A leaver still has the buckets whose other holder is silent. */
+    /** A leaver still has the buckets whose other holder is silent. */
     private boolean mayHaveLaterCopy(BucketPeer peer, BucketKey key) {
-        if (!peer.isSynced && peer.release != Release.PREVIOUS) {
-            return true;
-        }
-        return (!peer.isSynced || peer.isLeaving) && table.get(key, now) == null;
+        return !peer.isSynced || (peer.isLeaving && table.get(key, now) == null);
     }
 
     private void fetched(Command command) {
@@ -358,18 +354,14 @@ final class BucketCore {
         }
     }
 
-    /** A leaver stays until its buckets have two copies again, and 0.7.0 creates none until it has its own. */
+    /** A leaver stays until its buckets have two copies again. */
     private boolean awaitsHandOver(BucketPeer peer) {
-        return peer.isLeaving
-                ? peers.values().stream().anyMatch(other -> !other.isSilent && other.isOwed())
-                : peer.release == Release.PREVIOUS && peer.isOwed();
+        return peer.isLeaving && peers.values().stream().anyMatch(other -> !other.isSilent && other.isOwed());
     }
 
     /** Learns what every message says about its sender. */
     private void heard(BucketPeer peer, BucketMessage message) {
         peer.heardAt = clock();
-        hasUnsent |= peer.release == Release.UNKNOWN;
-        peer.release = message.isOfPreviousRelease() ? Release.PREVIOUS : Release.CURRENT;
         if (!peer.isLeaving && message.excluded().contains(peer.id)) {
             peer.isLeaving = true;
             updateView();
@@ -405,7 +397,7 @@ final class BucketCore {
         }
         BucketPeer peer = exchange.peer;
         heard(peer, reply);
-        boolean hasSameView = reply.isOfPreviousRelease() || reply.view() == replicator.view();
+        boolean hasSameView = reply.view() == replicator.view();
         if (exchange.message.type() == SYNC) {
             peer.hasConfirmedLeave |=
                     exchange.isProbe() && exchange.message.excluded().contains(self);
@@ -541,21 +533,17 @@ final class BucketCore {
     }
 
     private void flush(BucketPeer peer, boolean isTick) {
-        if (peer.release != Release.UNKNOWN && peer.sending.isEmpty() && (isDue(peer.copyAt) || awaitsReset(peer))) {
+        if (peer.sending.isEmpty() && (isDue(peer.copyAt) || awaitsReset(peer))) {
             List<Item> copies = replicator.nextBatch(peer, now);
             if (!copies.isEmpty()) {
                 peer.copyAt = clock() + (peer.isOwed() ? 0 : COPY_INTERVAL);
                 send(peer, MERGE, copies, List.of());
             }
         }
-        // 0.7.0 fetches nothing, so the buckets must arrive first.
-        boolean isCurrent = peer.release == Release.CURRENT;
-        int batchSize = isCurrent ? maxCommands : 1;
-        if ((isCurrent || !peer.isOwed())
-                && (isTick || peer.commands.size() >= batchSize || peer.openRuns() < MAX_RUNS)) {
-            send(peer, RUN, peer.commands, batchSize);
+        if (isTick || peer.commands.size() >= maxCommands || peer.openRuns() < MAX_RUNS) {
+            send(peer, RUN, peer.commands);
         }
-        send(peer, SYNC, peer.fetches, maxCommands);
+        send(peer, SYNC, peer.fetches);
         if ((isLeaving ? !peer.hasConfirmedLeave : !peer.isSynced) && isDue(peer.askAt) && !peer.isAsked()) {
             ask(peer, SYNC);
         } else if (!peer.open.isEmpty() && isDue(peer.waitingSince + PROBE_AFTER) && isDue(peer.askAt)) {
@@ -575,10 +563,10 @@ final class BucketCore {
         send(peer, kind, List.of(), List.of());
     }
 
-    private void send(BucketPeer peer, byte kind, List<Command> waiting, int batchSize) {
+    private void send(BucketPeer peer, byte kind, List<Command> waiting) {
         List<Command> all = waiting.isEmpty() ? List.of() : drain(waiting);
-        for (int from = 0; from < all.size(); from += batchSize) {
-            List<Command> batch = all.subList(from, Math.min(all.size(), from + batchSize));
+        for (int from = 0; from < all.size(); from += maxCommands) {
+            List<Command> batch = all.subList(from, Math.min(all.size(), from + maxCommands));
             List<Item> items = new ArrayList<>(batch.size());
             batch.forEach(command -> items.add(kind == RUN ? command.item : new Item(command.item.key(), Bytes.EMPTY)));
             send(peer, kind, items, batch);
@@ -594,10 +582,8 @@ final class BucketCore {
 
     private BucketMessage message(byte kind, @Nullable BucketPeer to, List<Item> items) {
         List<MemberId> excluded = new ArrayList<>(isLeaving ? List.of(self) : List.of());
-        // 0.7.0 does not remember who is leaving.
-        boolean listsLeavers = to != null && to.release == Release.PREVIOUS;
         for (BucketPeer peer : peers.values()) {
-            if (peer.isSilent || (listsLeavers && peer.isLeaving)) {
+            if (peer.isSilent) {
                 excluded.add(peer.id);
             }
         }

@@ -11,7 +11,8 @@ import java.util.List;
  * A request between the members of a store, or the reply to one that runs no commands.
  *
  * @param excluded the members that have not answered the sender, and the sender itself if it is leaving
- * @param view the hash of the members among which the sender ranks; 0 from 0.7.0, whose messages end before it
+ * @param view the hash of the members among which the sender ranks. Never 0, which 0.8.0 takes for an
+ *     older member
  * @param isComplete whether the receiver has confirmed all buckets that were handed over to it
  */
 record BucketMessage(byte type, List<MemberId> excluded, List<Item> items, long view, boolean isComplete) {
@@ -20,16 +21,13 @@ record BucketMessage(byte type, List<MemberId> excluded, List<Item> items, long 
     static final byte RUN = 1;
     /** Carries copies of buckets. Without items, it is a probe. */
     static final byte MERGE = 2;
-    /** Asks for the buckets of the items' keys. 0.7.0 ignores those, and replies when it has handed over all. */
+    /** Asks for the buckets of the items' keys. Without items, a leaver gets its reply after the hand-over. */
     static final byte SYNC = 3;
 
     /** Above the size of a message without members and items. */
     static final int HEADER_BYTES = 32;
 
     private static final byte VERSION = 1;
-
-    /** The empty reply of 0.7.0. */
-    private static final BucketMessage EMPTY = new BucketMessage(MERGE, List.of(), List.of(), 0, true);
 
     /** A bucket, a command or a key. Times are relative, so that no clocks are compared. */
     record Item(
@@ -49,14 +47,6 @@ record BucketMessage(byte type, List<MemberId> excluded, List<Item> items, long 
         int size() {
             return 53 + data.length();
         }
-    }
-
-    boolean isOfPreviousRelease() {
-        return view == 0;
-    }
-
-    static BucketMessage ofReply(byte[] reply) {
-        return reply.length == 0 ? EMPTY : CODEC.decode(Bytes.wrap(reply));
     }
 
     static final Codec<BucketMessage> CODEC = new Codec<>() {
@@ -109,9 +99,7 @@ record BucketMessage(byte type, List<MemberId> excluded, List<Item> items, long 
                 items.add(new Item(key, nanosToLive, wasRefused, bytes.slice(in.position(), length), 0, 0, 0));
                 in.position(in.position() + length);
             }
-            if (!in.hasRemaining()) {
-                return new BucketMessage(type, excluded, items, 0, true);
-            } else if (in.get() != VERSION) {
+            if (!in.hasRemaining() || in.get() != VERSION) {
                 throw new IllegalArgumentException("Unknown version of a bucket message");
             }
             BucketMessage message = new BucketMessage(type, excluded, items, in.getLong(), in.get() != 0);

@@ -12,13 +12,6 @@ import org.jspecify.annotations.Nullable;
 /** What a {@link BucketCore} knows of a member, and has yet to send to it. Times are on the core's own clock. */
 final class BucketPeer {
 
-    enum Release {
-        UNKNOWN,
-        /** 0.7.0 takes one command at a time, and keeps no second copies. */
-        PREVIOUS,
-        CURRENT
-    }
-
     /** A request to this member, until its reply. */
     static final class Exchange {
         final BucketPeer peer;
@@ -66,7 +59,6 @@ final class BucketPeer {
 
     final Set<Exchange> open = new LinkedHashSet<>();
 
-    Release release = Release.UNKNOWN;
     boolean isSendingOwed;
     boolean isLeaving;
     boolean hasConfirmedLeave;

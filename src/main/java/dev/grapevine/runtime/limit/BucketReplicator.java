@@ -3,7 +3,6 @@ package dev.grapevine.runtime.limit;
 import dev.grapevine.internal.Hashes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.runtime.limit.BucketMessage.Item;
-import dev.grapevine.runtime.limit.BucketPeer.Release;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -101,7 +100,6 @@ final class BucketReplicator {
         }
     }
 
-    /** A key has one holder if either would be of 0.7.0. */
     private Holders holders(View among, BucketKey key) {
         BucketPeer first = null;
         BucketPeer second = null;
@@ -121,16 +119,11 @@ final class BucketReplicator {
         }
         long own = among.hasSelf ? key.rank(self) : Long.MIN_VALUE;
         if (first == null || own >= firstRank) {
-            return new Holders(first == null || isPrevious(first) ? List.of() : List.of(first), true, true);
-        } else if (isPrevious(first) || own > secondRank) {
-            return new Holders(List.of(first), !isPrevious(first), false);
+            return new Holders(first == null ? List.of() : List.of(first), true, true);
+        } else if (own > secondRank) {
+            return new Holders(List.of(first), true, false);
         }
-        return new Holders(
-                second == null || isPrevious(second) ? List.of(first) : List.of(first, second), false, false);
-    }
-
-    private static boolean isPrevious(BucketPeer peer) {
-        return peer.release == Release.PREVIOUS;
+        return new Holders(second == null ? List.of(first) : List.of(first, second), false, false);
     }
 
     /** Queues a bucket that this member has changed, and returns the first of its other holders, if any. */

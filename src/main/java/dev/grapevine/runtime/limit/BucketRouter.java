@@ -243,7 +243,7 @@ final class BucketRouter implements BucketStore {
                     if (exchange.message.type() == BucketMessage.RUN) {
                         return () -> core.decided(exchange, bytes);
                     }
-                    BucketMessage reply = BucketMessage.ofReply(bytes);
+                    BucketMessage reply = BucketMessage.CODEC.decode(Bytes.wrap(bytes));
                     return () -> core.replied(exchange, reply);
                 })
                 .subscribe(

@@ -111,7 +111,6 @@ sealed interface LimitAlgorithm {
      */
     record FixedWindow(long limit, long period) implements LimitAlgorithm {
 
-        /** A store of its own, which members of 0.7.0 do not offer. */
         static final BucketType TYPE = new BucketType("grapevine.windows", FixedWindow::apply, true);
 
         private static byte[] apply(BucketStore.Bucket bucket, byte[] command) {

@@ -9,7 +9,8 @@ import java.util.Arrays;
  *
  * <p>The more used copy wins, so that a merge frees no permits. A write that gives permits back, such as a reset, would
  * lose by that rule. It therefore starts a new <b>generation</b>, which beats all older ones for as long as a copy of
- * those may live. Generations and writes have {@linkplain BucketClock stamps}; both are 0 in a bucket from 0.7.0.
+ * those may live. Generations and writes have {@linkplain BucketClock stamps}. Both are 0 in a bucket that 0.7.0 wrote
+ * last, which hand-overs pass from release to release until it expires.
  */
 final class StoredBucket extends BucketKey {
 

@@ -223,19 +223,4 @@ class BucketCoreTest {
         confirm(fetch);
         assertThat(ended).isEqualTo(1);
     }
-
-    @Test
-    void aPeerOfThePreviousReleaseGetsSingleCommandsAndNoSecondCopies() {
-        step(core::tick);
-        Exchange sync = expect(SYNC, 0);
-        step(() -> core.replied(sync, BucketMessage.ofReply(new byte[0])));
-
-        take(own, 1, 1);
-        take(foreign, 1, 2);
-
-        assertThat(sent).hasSize(2).allSatisfy(exchange -> {
-            assertThat(exchange.message.type()).isEqualTo(RUN);
-            assertThat(exchange.message.items()).hasSize(1);
-        });
-    }
 }

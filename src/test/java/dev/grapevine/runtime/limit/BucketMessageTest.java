@@ -14,11 +14,11 @@ import org.junit.jupiter.api.Test;
 @NullMarked
 class BucketMessageTest {
 
-    /** A merge as 0.7.0 writes it. */
-    private static final String PREVIOUS = "02 00000001 00000001 0000000000000001 0000000000000002"
+    /** A merge up to its version. */
+    private static final String HEAD = "02 00000001 00000001 0000000000000001 0000000000000002"
             + " 0000000000000003 0000000000000004 0000000000000005 01 00000001 61";
 
-    private static final String APPENDED = " 01 0000000000000009 00 0000000000000006 0000000000000007 0000000000000008";
+    private static final String TAIL = " 01 0000000000000009 00 0000000000000006 0000000000000007 0000000000000008";
 
     private static final List<MemberId> EXCLUDED = List.of(new MemberId(1, 2));
 
@@ -27,25 +27,17 @@ class BucketMessageTest {
     }
 
     @Test
-    void newFieldsFollowThoseOfThePreviousRelease() {
+    void aMergeKeepsItsLayoutAndIgnoresFurtherBytes() {
         Item item = new Item(new BucketKey(3, 4), 5, true, Bytes.utf8("a"), 6, 7, 8);
         BucketMessage message = new BucketMessage(BucketMessage.MERGE, EXCLUDED, List.of(item), 9, false);
 
-        assertThat(BucketMessage.CODEC.encode(message)).isEqualTo(hex(PREVIOUS + APPENDED));
-        assertThat(BucketMessage.CODEC.decode(hex(PREVIOUS + APPENDED + " ff"))).isEqualTo(message);
-    }
-
-    @Test
-    void aMessageOfThePreviousReleaseHasNoViewAndNoStamps() {
-        Item item = new Item(new BucketKey(3, 4), 5, true, Bytes.utf8("a"), 0, 0, 0);
-
-        assertThat(BucketMessage.CODEC.decode(hex(PREVIOUS)))
-                .isEqualTo(new BucketMessage(BucketMessage.MERGE, EXCLUDED, List.of(item), 0, true));
+        assertThat(BucketMessage.CODEC.encode(message)).isEqualTo(hex(HEAD + TAIL));
+        assertThat(BucketMessage.CODEC.decode(hex(HEAD + TAIL + " ff"))).isEqualTo(message);
     }
 
     @Test
     void unknownTypesAndVersionsAndEmptyRunsAreRejected() {
-        for (String bad : List.of("04 00000000 00000000", "01 00000000 00000000", PREVIOUS + " 02")) {
+        for (String bad : List.of("04 00000000 00000000", "01 00000000 00000000", HEAD, HEAD + " 02")) {
             assertThatIllegalArgumentException().isThrownBy(() -> BucketMessage.CODEC.decode(hex(bad)));
         }
     }
