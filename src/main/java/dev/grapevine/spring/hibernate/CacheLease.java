@@ -1,7 +1,5 @@
 package dev.grapevine.spring.hibernate;
 
-import static dev.grapevine.spring.hibernate.ChangeTracker.origins;
-
 import dev.grapevine.Grapevine;
 import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.membership.Member;
@@ -82,13 +80,9 @@ final class CacheLease {
     Mono<Void> serve() {
         return managed.step(any -> {
             followMembers();
-            return Mono.when(
-                            tracker.service.serve(
-                                    request -> Mono.justOrEmpty(answer(request.sender(), request.value()))),
-                            tracker.previousService.serve(request -> Mono.just(
-                                    roles.keySet().stream()
-                                                    .map(role -> role + " ")
-                                                    .collect(Collectors.joining()) + "\n" + caches.evictionMark())))
+            return tracker.service
+                    .serve(request -> Mono.justOrEmpty(answer(request.sender(), request.value())))
+                    .then()
                     .doOnSuccess(announced -> introduce());
         });
     }
@@ -131,6 +125,10 @@ final class CacheLease {
         long now = tracker.nanos();
         tracker.writers.update(origins(node.members()), peers, grant.term.isValid(now), now);
         return peers;
+    }
+
+    private static Set<Origin> origins(List<Member> members) {
+        return members.stream().map(Member::origin).collect(Collectors.toSet());
     }
 
     /** Includes the members that have left and still run. */
@@ -186,10 +184,9 @@ final class CacheLease {
             return;
         }
         LeaseMessage request = message(ReadLease.view(node.self().origin(), peers.keySet()), () -> "");
-        Set<Origin> current = origins(tracker.service.responders());
-        Set<Origin> previous = origins(tracker.previousService.responders());
+        Set<Origin> serving = origins(tracker.service.responders());
         renewal = Flux.fromIterable(peers.values())
-                .flatMap(peer -> catchUp(peer, ask(peer, request, current, previous)), Integer.MAX_VALUE)
+                .flatMap(peer -> catchUp(peer, ask(peer, request, serving)), Integer.MAX_VALUE)
                 .reduce(Math::min)
                 .defaultIfEmpty(tracker.leaseLength.toNanos())
                 .filter(length -> length > 0)
@@ -211,21 +208,15 @@ final class CacheLease {
         return hasMajority ? null : "it lacks a majority of grapevine.expected-members";
     }
 
-    /** Empty for a member that offers neither the current service nor the previous one. */
-    private Mono<LeaseMessage> ask(Member peer, LeaseMessage request, Set<Origin> current, Set<Origin> previous) {
-        CallOptions options = CallOptions.defaults().withMember(peer).withTimeout(tracker.leaseLength);
-        if (current.contains(peer.origin()) || tracker.writers.grantsLeases(peer)) {
-            return tracker.service
-                    .with(options)
-                    .request(request)
-                    .doOnNext(reply -> tracker.writers.locked(peer, reply.locks(), tracker.nanos()));
+    /** Empty for a member without the lease service. */
+    private Mono<LeaseMessage> ask(Member peer, LeaseMessage request, Set<Origin> serving) {
+        if (!serving.contains(peer.origin()) && !tracker.writers.grantsLeases(peer)) {
+            return Mono.empty();
         }
-        return previous.contains(peer.origin())
-                ? tracker.previousService
-                        .with(options)
-                        .request("")
-                        .map(reply -> LeaseMessage.ofPreviousRelease(reply, tracker.leaseLength))
-                : Mono.empty();
+        return tracker.service
+                .with(CallOptions.defaults().withMember(peer).withTimeout(tracker.leaseLength))
+                .request(request)
+                .doOnNext(reply -> tracker.writers.locked(peer, reply.locks(), tracker.nanos()));
     }
 
     /** Emits the length of the peer's grant, or 0, when its evictions have been applied. */

@@ -5,8 +5,6 @@ import dev.grapevine.cache.SharedCache;
 import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.internal.InternalNames;
-import dev.grapevine.membership.Member;
-import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.request.RequestService;
@@ -18,14 +16,12 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -80,9 +76,6 @@ final class ChangeTracker {
     final SlotTable slots;
     final WriterTable writers;
     final RequestService<LeaseMessage, LeaseMessage> service;
-    /** The lease service of 0.7.0. */
-    final RequestService<String, String> previousService;
-
     final PeerConfirmer<LeaseMessage> confirmer;
     final Duration leaseLength;
 
@@ -106,7 +99,6 @@ final class ChangeTracker {
         this.slots = new SlotTable(replicaLag, scheduler.now(TimeUnit.NANOSECONDS));
         this.writers = new WriterTable(slots);
         this.service = node.service(InternalNames.HIBERNATE_LEASES, LeaseMessage.CODEC, LeaseMessage.CODEC);
-        this.previousService = node.service("grapevine.hibernate", Codecs.utf8(), Codecs.utf8());
         this.confirmer =
                 new PeerConfirmer<>(service, this::locksOnly, node::self, node::maxLinks, leaseLength, scheduler);
         this.shared = caches.registerTracked(
@@ -146,21 +138,6 @@ final class ChangeTracker {
         if (lock == null || !unlock(lock) || !lock.slots().containsAll(changed)) {
             unlock(lock(changed));
         }
-        if (hasPeerOfPreviousRelease()) {
-            await(shared.awaitPeers(wait).contextWrite(UNTIL_STOP)); // 0.7.0 takes no locks
-        }
-    }
-
-    private boolean hasPeerOfPreviousRelease() {
-        Set<Origin> current = origins(service.responders());
-        return previousService.responders().stream()
-                .map(Member::origin)
-                .anyMatch(peer ->
-                        !current.contains(peer) && !peer.equals(node.self().origin()));
-    }
-
-    static Set<Origin> origins(List<Member> members) {
-        return members.stream().map(Member::origin).collect(Collectors.toSet());
     }
 
     private boolean unlock(Lock lock) {

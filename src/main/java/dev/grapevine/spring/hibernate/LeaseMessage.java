@@ -5,10 +5,8 @@ import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * A request or reply of the lease service. A request without a view only delivers its sender's locks, and has no reply.
@@ -62,14 +60,4 @@ record LeaseMessage(long lease, SlotTable.Locks locks, List<Integer> roles, Stri
             return list;
         }
     };
-
-    /** Reads the reply of a member of 0.7.0, which takes no locks, and waits for every member that answers in time. */
-    static LeaseMessage ofPreviousRelease(String reply, Duration length) {
-        String[] lines = reply.split("\n", -1);
-        List<Integer> roles = Stream.of(lines[0].split(" "))
-                .filter(role -> !role.isEmpty())
-                .map(Integer::valueOf)
-                .toList();
-        return new LeaseMessage(length.toNanos(), SlotTable.Locks.NONE, roles, lines[1]);
-    }
 }
