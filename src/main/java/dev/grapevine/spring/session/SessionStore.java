@@ -277,7 +277,7 @@ final class SessionStore implements HealthDetails {
                 .onErrorMap(IllegalArgumentException.class, failure -> oversized(change, failure))
                 .switchIfEmpty(Mono.fromRunnable(session::discardChanges))
                 .doOnNext(family -> session.saved(change))
-                .flatMap(family -> change.isLogout() ? awaitAllMembers() : evict());
+                .flatMap(family -> change.isLogout() ? Mono.empty() : evict());
     }
 
     /** Most requests need no write: only those after a while, and those that change which login was used last. */
@@ -350,8 +350,10 @@ final class SessionStore implements HealthDetails {
         Mono<Void> current = Mono.defer(() -> latest(SessionIds.key(id), true))
                 .onErrorComplete()
                 .then();
-        return orUnavailable(
-                current.then(write).switchIfEmpty(catchUp().then(write)).then(awaitAllMembers()));
+        return orUnavailable(current.then(write)
+                .switchIfEmpty(catchUp().then(write))
+                .switchIfEmpty(awaitConcurrentLogout())
+                .then());
     }
 
     /** Returns a {@code Mono} that completes at a session's next logout, deletion or expiry, on whichever member. */
@@ -364,9 +366,11 @@ final class SessionStore implements HealthDetails {
         });
     }
 
-    /** A member of 0.7.0 takes its lease without a grant, so a logout waits for it even if it is known to be slow. */
-    private Mono<Void> awaitAllMembers() {
-        return local.awaitConverged(ReadLease.LENGTH).onErrorComplete(NotConfirmedException.class);
+    /** A deletion that writes nothing may have met another one, which the holders of a {@link ReadLease} still lack. */
+    private Mono<SessionFamily> awaitConcurrentLogout() {
+        return local.awaitConverged(ReadLease.LENGTH)
+                .onErrorComplete(NotConfirmedException.class)
+                .then(Mono.empty());
     }
 
     /** Emits the written value. If the function returns null, nothing is written. */

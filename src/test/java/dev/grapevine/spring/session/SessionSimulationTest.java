@@ -196,6 +196,40 @@ class SessionSimulationTest {
     }
 
     @Test
+    void aRepeatedLogoutHoldsEverywhereWhileTheFirstIsInFlight() {
+        seeds(seed -> {
+            SimulatedSessions sessions = SimulatedSessions.start(3, seed);
+            String id = sessions.login(0, "ann");
+            sessions.load(0, id);
+            sessions.load(2, id);
+            sessions.cluster.partition(Set.of(0), Set.of(2));
+            sessions.store(0).delete(id).subscribe();
+            sessions.cluster.advance(Duration.ofMillis(5));
+
+            sessions.logout(1, id, false);
+
+            assertThat(sessions.user(2, id)).isEqualTo("absent");
+        });
+    }
+
+    @Test
+    void aLogoutDoesNotWaitForAMemberThatIsKnownToBePaused() {
+        seeds(seed -> {
+            SimulatedSessions sessions = expectingThree(seed);
+            String id = sessions.login(0, "ann");
+            sessions.cluster.stall(2, Duration.ofSeconds(20));
+            sessions.request(0, id, session -> session.setAttribute("cart", "apple"));
+            sessions.load(0, id);
+            Duration start = sessions.cluster.time();
+
+            sessions.logout(0, id, seed % 2 == 1);
+
+            assertThat(sessions.cluster.time().minus(start)).isLessThan(Duration.ofMillis(200));
+            assertThat(sessions.users(id, 0, 1)).containsOnly("absent");
+        });
+    }
+
+    @Test
     void besideAPausedMemberNoRequestFailsOrTakesOverHalfASecond() {
         seeds(seed -> {
             SimulatedSessions sessions = expectingThree(seed);
