@@ -101,7 +101,7 @@ function* crashProblems(status, outside) {
   const present = status.members.filter(member => member.status !== 'DEAD');
   const dead = status.members.filter(member => member.status === 'DEAD');
   const reported = present.flatMap(member => member.report?.crashes ?? []);
-  const unreported = dead.filter(member => !reported.some(crash => crash.id === member.id)); // by 0.7.0
+  const unreported = dead.filter(member => !reported.some(crash => crash.id === member.id)); // died while the reports were collected
   const byAddress = new Map();
   for (const crash of [...reported, ...unreported].sort((a, b) => Date.parse(a.since) - Date.parse(b.since))) {
     const isRunning = [...present, ...outside].some(member => member.id === crash.id && (member.report?.origin ?? crash.origin) === crash.origin);

@@ -6,17 +6,13 @@ const READ_ATTEMPTS = 3;
 const ACTION_ATTEMPTS = 8;
 const RECENT_MILLIS = 30000;
 
-/** Instances of 0.7.0 would ignore an action's key. They refuse this type before they act. */
-const KEYED_JSON = 'application/vnd.grapevine.keyed+json';
-
 /** The cause and the remedy of a failure without a message from the console, by its status; 0 means no answer. */
 const CAUSES = {
   0: ['No answer', 'An instance hangs or is down, or the network to this address fails.'],
   401: ['Your login has expired, or an instance does not know it', 'Reload the page. Behind a balancer, the login needs shared sessions or sticky routing.'],
   403: ['Access is denied', 'Check your permissions on all instances.'],
-  404: ['An instance has no console', 'It runs an older version, or lacks the console’s settings.'],
+  404: ['An instance has no console', 'It lacks the console’s settings.'],
   405: ['An instance’s console is read-only', 'Give all instances the same access setting.'],
-  406: ['An instance runs an older version', 'Finish the upgrade.'],
   502: ['The balancer got no answer from an instance', 'That instance is down or restarting.'],
   503: ['An instance is unavailable', 'It may be starting, stopping or overloaded. One that is cut off from the cluster refuses all requests with a shared session.'],
   504: ['An instance did not answer the balancer in time', 'That instance hangs or is overloaded.']
@@ -69,7 +65,7 @@ export async function act({action, name, id}, arbiter) {
   const [header, token] = page.headers.get('Grapevine-Csrf')?.split(' ') ?? [];
   const post = value => {
     document.cookie = `grapevine-origin=${location.origin}; path=/; max-age=10; samesite=strict`; // see ConsoleGuard
-    const headers = {'Content-Type': 'application/json', ...key && {Accept: KEYED_JSON}, ...header && {[header]: value}};
+    const headers = {'Content-Type': 'application/json', ...header && {[header]: value}};
     return exchange(`${ENDPOINT}${action}`, {method: 'POST', body: JSON.stringify({name, id, key}), headers}, key ? 10000 : 60000);
   };
   try {

@@ -50,7 +50,7 @@ final class ConsoleEndpoint {
     private static final int MAX_PAYLOAD_BYTES = 2_048;
     private static final String JSON = "application/json";
 
-    /** The page accepts only this type for an action with a key, so that 0.7.0, which would ignore the key, refuses it. */
+    /** The page of 0.8.0 accepts only this type for an action with a key. */
     private static final String KEYED_JSON = "application/vnd.grapevine.keyed+json";
 
     private static final Map<String, String> TYPES =
