@@ -1,13 +1,16 @@
 package dev.grapevine.protocol.frame;
 
 /**
- * The protocol versions of this release and of the previous one. Peers outside this range are refused.
+ * The protocol versions that this release speaks. Peers outside this range are refused.
+ *
+ * <p>Each release raises {@link #CURRENT}, so that a later one can refuse its predecessors. The releases 0.5.0 to 0.8.0
+ * all speak version 7. They are therefore all admitted, although only 0.8.0 is supported.
  *
  * @hidden
  */
 public final class ProtocolVersion {
 
-    public static final int CURRENT = 7;
+    public static final int CURRENT = 8;
     public static final int OLDEST = 7;
 
     /** The first release that speaks {@link #OLDEST}, through which earlier ones must be upgraded. */
