@@ -4,12 +4,13 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Hashtable;
 import java.util.List;
 import javax.naming.NameNotFoundException;
 import javax.naming.NamingException;
 import javax.naming.NoInitialContextException;
+import javax.naming.OperationNotSupportedException;
+import javax.naming.ServiceUnavailableException;
 import javax.naming.directory.Attribute;
 import javax.naming.directory.DirContext;
 import javax.naming.directory.InitialDirContext;
@@ -24,6 +25,16 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 record DnsClient(String servers) {
+
+    /** A reserved name that forwarders pass on, whereas they may answer {@code .invalid} themselves (RFC 6761). */
+    private static final String CONTROL_NAME = "grapevine.example";
+
+    private enum Reply {
+        ADDRESS,
+        NO_ADDRESS,
+        /** SERVFAIL or REFUSED. */
+        FAILURE
+    }
 
     /** Returns the records of a type, or null if the name has none. */
     // Only the DNS provider is queried, and only for text, so nothing is deserialized. The JNDI API requires a
@@ -44,29 +55,41 @@ record DnsClient(String servers) {
     }
 
     /**
-     * Returns whether the servers answer that a host has no address, by itself and in each search domain.
+     * Returns whether the servers answer that a host has no address, by itself and in each search domain. While they
+     * answer for another name, they may fail for a name without a dot, as systemd-resolved does, and in one search
+     * domain, such as a VPN's. Two domains are an outage: the zone of a Kubernetes cluster has three.
      *
      * @throws NoInitialContextException if the runtime lacks the module {@code jdk.naming.dns}
      */
     boolean deniesHost(String host, List<String> searchDomains) throws NoInitialContextException {
-        List<String> names = new ArrayList<>(List.of(host));
-        if (!host.endsWith(".")) {
-            searchDomains.forEach(domain -> names.add(host + "." + domain));
-        }
-        for (String name : names) {
-            try {
-                if (query(name, "A") != null || query(name, "AAAA") != null) {
-                    return false;
-                }
-            } catch (NameNotFoundException nxdomain) {
-                // The answer for this name; another search domain may still have the host.
-            } catch (NoInitialContextException unavailable) {
-                throw unavailable;
-            } catch (NamingException noAnswer) {
+        try {
+            Reply own = ask(host);
+            if (own == Reply.ADDRESS || (own == Reply.FAILURE && host.contains("."))) {
                 return false;
             }
+            int failedDomains = 0;
+            for (String domain : host.endsWith(".") ? List.<String>of() : searchDomains) {
+                Reply reply = ask(host + "." + domain);
+                if (reply == Reply.ADDRESS || (reply == Reply.FAILURE && ++failedDomains > 1)) {
+                    return false;
+                }
+            }
+            return (own == Reply.NO_ADDRESS && failedDomains == 0) || ask(CONTROL_NAME) != Reply.FAILURE;
+        } catch (NoInitialContextException unavailable) {
+            throw unavailable;
+        } catch (NamingException noAnswer) {
+            return false;
         }
-        return true;
+    }
+
+    private Reply ask(String name) throws NamingException {
+        try {
+            return query(name, "A") != null || query(name, "AAAA") != null ? Reply.ADDRESS : Reply.NO_ADDRESS;
+        } catch (NameNotFoundException nxdomain) {
+            return Reply.NO_ADDRESS;
+        } catch (ServiceUnavailableException | OperationNotSupportedException servfailOrRefused) {
+            return Reply.FAILURE;
+        }
     }
 
     /** Returns the search domains of a {@code resolv.conf}, in which the last such line counts. */

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.StringJoiner;
 import javax.naming.NamingException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Against a server of DNS that speaks the protocol, on loopback. */
 @Tag("real-time")
@@ -32,13 +34,17 @@ class SrvResolverTest {
 
     private static final int HEADER = 12;
     private static final int SRV = 33;
-    private static final String SEARCH_DOMAIN = "searched";
+    private static final int SERVFAIL = 2;
+    private static final int NXDOMAIN = 3;
+    private static final int REFUSED = 5;
+    private static final String KUBERNETES = "shop.svc.cluster.local svc.cluster.local cluster.local node.test";
 
     private DatagramSocket socket;
     private volatile List<Address> hosts = List.of();
     private volatile int code;
-    private volatile int searchDomainCode;
-    private volatile int searchDomainAddresses;
+    private volatile String failingNames = "";
+    private volatile int failureCode;
+    private volatile String nameWithAddress = "";
 
     @BeforeEach
     void serve() throws IOException {
@@ -96,17 +102,84 @@ class SrvResolverTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"3, 3, 0, true", "0, 3, 0, true", "3, 2, 0, false", "2, 3, 0, false", "3, 5, 0, false", "3, 0, 1, false"
-    })
-    void aHostIsDeniedOnlyIfEachSearchDomainAnswersWithoutAnAddress(
-            int ownCode, int searchCode, int addresses, boolean isDenied) throws NamingException {
-        code = ownCode;
-        searchDomainCode = searchCode;
-        searchDomainAddresses = addresses;
-        DnsClient client = new DnsClient("dns://127.0.0.1:" + socket.getLocalPort());
+    @ValueSource(ints = {0, NXDOMAIN})
+    void aHostWithoutAnAddressInAnySearchDomainIsDenied(int responseCode) throws NamingException {
+        code = responseCode;
 
-        assertThat(client.deniesHost("orders", List.of("other.test", SEARCH_DOMAIN)))
-                .isEqualTo(isDenied);
+        assertThat(denies("orders", KUBERNETES)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"orders", "orders.lan"})
+    void aHostWithAnAddressIsNotDenied(String name) throws NamingException {
+        nameWithAddress = name;
+
+        assertThat(deniesWhileFailing("orders", "vpn lan", ".*vpn")).containsOnly(false);
+    }
+
+    /** The pattern {@code orders} stands for systemd-resolved, which fails for a name without a dot. */
+    @ParameterizedTest
+    @CsvSource({
+        "orders, '', orders",
+        "orders, lan, orders",
+        "orders, vpn, orders|.*vpn",
+        "orders, vpn lan, orders|.*vpn",
+        "orders, lan vpn, orders|.*vpn",
+        "orders, vpn lan, .*vpn",
+        "orders.shop.test, vpn lan, .*vpn",
+        "orders.shop.test., vpn vpn2, .*vpn2?",
+        "orders, " + KUBERNETES + ", .*node.test"
+    })
+    void aFailureForANameWithoutADotOrInOneSearchDomainIsNoOutage(String host, String search, String failing)
+            throws NamingException {
+        assertThat(deniesWhileFailing(host, search, failing)).containsOnly(true);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // Everything fails
+        "orders, '', .*",
+        "orders, lan, .*",
+        "orders.shop.test, '', .*",
+        // A forwarder has lost its upstream, and answers only names without a dot
+        "orders, corp.test, .*[.].*",
+        // The zone of a full name fails
+        "orders.shop.test, lan, .*shop.test",
+        // The cluster's zone fails
+        "orders, " + KUBERNETES + ", .*cluster.local",
+        "orders.shop, " + KUBERNETES + ", .*cluster.local",
+        "orders.shop.svc, " + KUBERNETES + ", .*cluster.local",
+        "orders.shop.svc.cluster.local., " + KUBERNETES + ", .*cluster.local",
+        // Only the cluster's zone works
+        "orders, " + KUBERNETES + ", (?!.*cluster.local$).*",
+        "orders.shop.test, " + KUBERNETES + ", (?!.*cluster.local$).*",
+        // Two search domains fail
+        "orders, vpn lan vpn2, .*vpn2?"
+    })
+    void anyWiderFailureIsAnOutage(String host, String search, String failing) throws NamingException {
+        assertThat(deniesWhileFailing(host, search, failing)).containsOnly(false);
+    }
+
+    @Test
+    void anAddressForTheControlNameShowsThatTheServerWorks() throws NamingException {
+        nameWithAddress = "grapevine.example";
+
+        assertThat(deniesWhileFailing("orders", "", "orders")).containsOnly(true);
+    }
+
+    /** Returns the results for SERVFAIL and for REFUSED. Other names do not exist. */
+    private List<Boolean> deniesWhileFailing(String host, String search, String failing) throws NamingException {
+        code = NXDOMAIN;
+        failingNames = failing;
+        failureCode = SERVFAIL;
+        boolean withServfail = denies(host, search);
+        failureCode = REFUSED;
+        return List.of(withServfail, denies(host, search));
+    }
+
+    private boolean denies(String host, String search) throws NamingException {
+        return new DnsClient("dns://127.0.0.1:" + socket.getLocalPort())
+                .deniesHost(host, search.isEmpty() ? List.of() : List.of(search.split(" ", -1)));
     }
 
     @Test
@@ -137,16 +210,18 @@ class SrvResolverTest {
     /** RFC 1035, section 4.1; RFC 2782 for the record. */
     private byte[] answer(byte[] query) throws IOException {
         int question = HEADER;
+        StringJoiner name = new StringJoiner(".");
         while (query[question] != 0) {
+            name.add(new String(query, question + 1, query[question], StandardCharsets.US_ASCII));
             question += query[question] + 1;
         }
         question += 5;
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
         out.write(query, 0, 2);
-        boolean isSearched = new String(query, StandardCharsets.ISO_8859_1).contains(SEARCH_DOMAIN);
-        int addresses = isSearched ? searchDomainAddresses : 0;
-        out.writeShort(0x8180 | (isSearched ? searchDomainCode : code));
+        int addresses = name.toString().equals(nameWithAddress) ? 1 : 0;
+        int responseCode = name.toString().matches(failingNames) ? failureCode : code;
+        out.writeShort(0x8180 | (addresses > 0 ? 0 : responseCode));
         out.writeShort(1);
         out.writeShort(hosts.size() + addresses);
         out.writeInt(0);
