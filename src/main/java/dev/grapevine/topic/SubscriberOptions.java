@@ -187,7 +187,11 @@ public record SubscriberOptions(
 
     /**
      * Returns a copy with a dedicated buffer per subscriber, which replaces the node's shared backlog and does not
-     * count towards its budget. A subscriber that keeps up may be half a second behind a burst that exceeds the buffer.
+     * count towards its budget.
+     *
+     * <p>A dropping buffer of up to 16 messages is never extended, so {@code withBuffer(1, Overflow.DROP_OLDEST)} keeps
+     * only the latest message. A larger buffer, or one with {@link Overflow#ERROR}, is extended for a burst: a
+     * subscriber that is at most half a second behind receives all of it.
      *
      * @param buffer the maximum number of buffered messages, 1 to 1,048,576, plus the same number of critical messages.
      *     Messages larger than 48 KiB are also limited to 128 MiB in total

@@ -77,7 +77,7 @@ final class TopicWorkload extends Workload {
         inboxes.put(instance, new Inbox());
         SimulationRandom random = SimulationRandom.derive(plan.seed(), "buffers" + instance.host);
         TOPICS.forEach(name -> (plan.has(Feature.SMALL_BUFFERS)
-                        ? withSmallBuffer(topic(instance, name), OVERFLOWS.get(random.nextInt(3)), random)
+                        ? withSmallBuffer(topic(instance, name), OVERFLOWS.get(random.nextInt(3)), true, random)
                                 .limitRate(random.nextInt(1, 4))
                         : topic(instance, name).deliveries())
                 .subscribe(delivery -> receive(instance, delivery), run::fail));
@@ -94,8 +94,9 @@ final class TopicWorkload extends Workload {
     }
 
     private static Flux<Delivery<String>> withSmallBuffer(
-            Topic<String> topic, Overflow overflow, SimulationRandom random) {
-        return topic.with(SubscriberOptions.defaults().withBuffer(random.nextInt(1, 5), overflow))
+            Topic<String> topic, Overflow overflow, boolean takesBursts, SimulationRandom random) {
+        int smallest = takesBursts && overflow != Overflow.ERROR ? 17 : 1;
+        return topic.with(SubscriberOptions.defaults().withBuffer(smallest + random.nextInt(4), overflow))
                 .deliveries();
     }
 
@@ -103,7 +104,7 @@ final class TopicWorkload extends Workload {
         Inbox inbox = new Inbox();
         slowInboxes.put(instance, inbox);
         Overflow overflow = random.nextBoolean() ? Overflow.DROP_OLDEST : Overflow.DROP_NEWEST;
-        withSmallBuffer(topic(instance, TOPICS.get(0)), overflow, random)
+        withSmallBuffer(topic(instance, TOPICS.get(0)), overflow, random.nextBoolean(), random)
                 .concatMap(delivery ->
                         instance.delay(delivery instanceof Gap ? 1 : 200).thenReturn(delivery))
                 .subscribe(

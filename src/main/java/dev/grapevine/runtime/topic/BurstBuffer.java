@@ -12,20 +12,12 @@ import org.jspecify.annotations.Nullable;
  * <p>For a subscriber that has caught up, what does not fit waits in the extension. If a message waits there for
  * {@link #GRACE_NANOS}, or the extension reaches its size limit, the subscriber is lagging. The extension then passes
  * through the overflow strategy, and is not used again until the subscriber has asked for more than there is.
- *
- * <p>A subscriber that is slow with each message gets no extension. It could not work off a burst, and may have chosen a
- * small buffer to see only the latest messages.
  */
 @NullMarked
 final class BurstBuffer implements DeliveryQueue {
 
     /** Outlasts the scheduling delays of a busy machine, and bounds how long a slow subscriber gets outdated messages. */
     static final long GRACE_NANOS = 500_000_000L;
-
-    private static final long SLOW_MESSAGE_NANOS = 10_000_000L;
-
-    /** A pause or a cold start delays one or two polls of a fast subscriber. */
-    private static final int SLOW_POLLS = 3;
 
     private record Waiting(MessageBatch batch, long bytes, long since) {}
 
@@ -39,15 +31,6 @@ final class BurstBuffer implements DeliveryQueue {
     private long extensionMessages;
     private boolean hasPolled;
     private boolean isLagging;
-    private long polledAt;
-    private int polledMessages;
-    private int slowPolls;
-
-    /** The most that one poll takes from the extension. It starts low, because what is taken cannot overflow. */
-    private int slice = 1;
-
-    /** The messages that were dropped on the subscriber's thread, and have yet to be reported on the event loop. */
-    private long unreported;
 
     BurstBuffer(DeliveryBuffer buffer, DeliverySubscription<?> subscriber, Backlog backlog) {
         this.buffer = buffer;
@@ -58,7 +41,7 @@ final class BurstBuffer implements DeliveryQueue {
     @Override
     public synchronized long offer(MessageBatch batch) {
         if (extension.isEmpty()) {
-            if (isLagging || slowPolls == SLOW_POLLS || buffer.fits(batch) || !(hasPolled || subscriber.hasDemand())) {
+            if (isLagging || buffer.fits(batch) || !(hasPolled || subscriber.hasDemand())) {
                 return buffer.offer(batch);
             }
             backlog.watch(this);
@@ -74,50 +57,27 @@ final class BurstBuffer implements DeliveryQueue {
     boolean tick(long now) {
         subscriber.missed(overflowIfLagging(now), DeliveryWarnings.Cause.BUFFER);
         synchronized (this) {
-            return !extension.isEmpty() || unreported > 0;
+            return !extension.isEmpty();
         }
     }
 
-    /** Returns the number of dropped messages to report. */
     private synchronized long overflowIfLagging(long now) {
         Waiting oldest = extension.peek();
-        if (oldest != null && (now - oldest.since >= GRACE_NANOS || extensionBytes > backlog.budget() / 2)) {
-            overflow();
+        if (oldest == null || (now - oldest.since < GRACE_NANOS && extensionBytes <= backlog.budget() / 2)) {
+            return 0;
         }
-        long dropped = unreported;
-        unreported = 0;
-        return dropped;
-    }
-
-    private void overflow() {
         isLagging = true;
+        long dropped = 0;
         for (Waiting waiting : extension) {
-            unreported += buffer.hasOverflowed() ? waiting.batch.messages() : buffer.offer(waiting.batch);
+            dropped += buffer.hasOverflowed() ? waiting.batch.messages() : buffer.offer(waiting.batch);
         }
         clearExtension();
+        return dropped;
     }
 
     @Override
     public synchronized @Nullable MessageBatch poll(int max, long maxLargeBytes) {
         hasPolled = true;
-        if (polledMessages > 0) {
-            recordPace(backlog.now() - polledAt >= polledMessages * SLOW_MESSAGE_NANOS);
-        }
-        MessageBatch next = take(max, maxLargeBytes);
-        polledMessages = next == null ? 0 : next.messages();
-        polledAt = polledMessages > 0 ? backlog.now() : 0;
-        return next;
-    }
-
-    private void recordPace(boolean isSlow) {
-        slowPolls = isSlow ? Math.min(slowPolls + 1, SLOW_POLLS) : 0;
-        slice = isSlow ? 1 : Math.max(slice, 2 * polledMessages);
-        if (slowPolls == SLOW_POLLS && !extension.isEmpty()) {
-            overflow();
-        }
-    }
-
-    private @Nullable MessageBatch take(int max, long maxLargeBytes) {
         MessageBatch next = buffer.poll(max, maxLargeBytes);
         if (next != null || !buffer.isEmpty()) {
             return next;
@@ -128,7 +88,8 @@ final class BurstBuffer implements DeliveryQueue {
             return null;
         }
         MessageBatch batch = oldest.batch;
-        int count = DeliveryBuffer.within(batch, Math.min(Math.min(max, slice), batch.messages()), maxLargeBytes);
+        int slice = Math.min(max, buffer.capacity()); // what is taken can no longer overflow
+        int count = DeliveryBuffer.within(batch, Math.min(slice, batch.messages()), maxLargeBytes);
         if (count == 0 && !batch.isGap()) {
             return null;
         }

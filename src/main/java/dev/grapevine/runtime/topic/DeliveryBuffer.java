@@ -101,6 +101,10 @@ final class DeliveryBuffer implements DeliveryQueue {
         return (long) batch.messages() - fitting;
     }
 
+    int capacity() {
+        return capacity;
+    }
+
     /** Returns whether a batch can be added without an overflow. */
     synchronized boolean fits(MessageBatch batch) {
         return countFitting(batch) == batch.messages();

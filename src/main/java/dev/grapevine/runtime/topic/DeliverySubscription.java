@@ -11,6 +11,7 @@ import dev.grapevine.runtime.support.DrainSubscription;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
+import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.ReplayStart;
 import dev.grapevine.topic.Start;
@@ -39,6 +40,9 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
      * bound.
      */
     private static final int SLICE = 64;
+
+    /** A dropping buffer up to this size asks for the latest messages, which an extension for bursts would delay. */
+    private static final int MAX_UNEXTENDED_BUFFER = 16;
 
     private final TopicChannel<?> channel;
     private final int buffer;
@@ -91,9 +95,13 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     }
 
     private DeliveryQueue openQueue(Priority priority) {
-        return usesBacklog()
-                ? channel.backlog(priority).open(this, options)
-                : new BurstBuffer(new DeliveryBuffer(buffer, options.overflow()), this, channel.backlog());
+        if (usesBacklog()) {
+            return channel.backlog(priority).open(this, options);
+        }
+        DeliveryBuffer own = new DeliveryBuffer(buffer, options.overflow());
+        return buffer <= MAX_UNEXTENDED_BUFFER && options.overflow() != Overflow.ERROR
+                ? own
+                : new BurstBuffer(own, this, channel.backlog());
     }
 
     /** Returns whether messages wait in the node's backlog rather than in the subscriber's own buffer. */

@@ -359,7 +359,6 @@ class AcknowledgeTest {
                 .expectNext("b1")
                 .then(() -> publish(5, "c"))
                 .then(() -> publish(6, "d"))
-                .then(backlog::endGrace)
                 .then(() -> List.copyOf(given).forEach(Acknowledgeable::acknowledge))
                 .expectNext("OVERFLOW 5-5", "d1")
                 .thenCancel()

@@ -29,9 +29,12 @@ import org.reactivestreams.Subscription;
 import reactor.core.publisher.BaseSubscriber;
 import reactor.core.scheduler.Schedulers;
 
-/** The subscriber has a buffer of two messages, and its thread runs only when the test says so. */
+/** The subscriber's thread runs only when the test says so. */
 @NullMarked
 class BurstBufferTest {
+
+    /** The smallest buffer that is extended with every strategy. */
+    private static final int BUFFER = 17;
 
     private static final Origin ORIGIN = new Origin(new MemberId(1, 1), 1);
 
@@ -64,15 +67,43 @@ class BurstBufferTest {
         subscribe(overflow, Long.MAX_VALUE);
 
         publish(1);
-        publish(3);
+        publish(30);
         offer(MessageBatch.gap(ORIGIN, next, next++, Gap.Reason.LOST));
         publish(2);
         clock.advance(450);
 
-        assertThat(deliver()).isEqualTo("1 2 3 4 LOST:5-5 6 7");
+        assertThat(deliver()).isEqualTo("1..31 LOST:32-32 33..34");
         assertThat(missed).isZero();
         clock.advance(50);
         assertThat(clock.backlog.needsTicks()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1, DROP_OLDEST, OVERFLOW:1-39 40",
+        "16, DROP_OLDEST, OVERFLOW:1-24 25..40",
+        "1, DROP_NEWEST, 1 OVERFLOW:2-40",
+        "16, DROP_NEWEST, 1..16 OVERFLOW:17-40"
+    })
+    void aDroppingBufferOfUpTo16IsNeverExtended(int buffer, Overflow overflow, String expected) {
+        subscribe(buffer, overflow, Long.MAX_VALUE);
+
+        publish(40);
+
+        assertThat(missed).isEqualTo(40 - buffer);
+        assertThat(deliver()).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"17, DROP_OLDEST", "17, DROP_NEWEST", "1, ERROR", "16, ERROR", "17, ERROR"})
+    void anyOtherBufferDeliversABurstThatIsWorkedOffInHalfASecond(int buffer, Overflow overflow) {
+        subscribe(buffer, overflow, Long.MAX_VALUE);
+        subscriber.onDelivery = () -> clock.elapse(10);
+
+        publish(40);
+
+        assertThat(deliver()).isEqualTo("1..40");
+        assertThat(missed).isZero();
     }
 
     @Test
@@ -91,13 +122,13 @@ class BurstBufferTest {
 
     @ParameterizedTest
     @CsvSource({
-        "DROP_OLDEST, OVERFLOW:2-5 6 7",
-        "DROP_NEWEST, 2 3 OVERFLOW:4-7",
-        "ERROR, 2 3 SubscriberOverflowException"
+        "DROP_OLDEST, OVERFLOW:2-5 6..22",
+        "DROP_NEWEST, 2..18 OVERFLOW:19-22",
+        "ERROR, 2..18 SubscriberOverflowException"
     })
     void aSubscriberThatLagsOverflowsAsItChose(Overflow overflow, String expected) {
         subscribe(overflow, 1);
-        publish(4);
+        publish(19);
         publish(3);
         assertThat(deliver()).isEqualTo("1");
 
@@ -110,43 +141,35 @@ class BurstBufferTest {
 
     @Test
     void aLaggingSubscriberHasOnlyItsBufferUntilItHasCaughtUp() {
-        subscribe(Overflow.DROP_OLDEST, 3);
-        publish(4);
+        subscribe(Overflow.DROP_OLDEST, BUFFER + 1);
+        publish(19);
         clock.endGrace();
-        assertThat(deliver()).isEqualTo("OVERFLOW:1-2 3 4");
+        assertThat(deliver()).isEqualTo("OVERFLOW:1-2 3..19");
 
-        publish(4);
+        publish(19);
         subscriber.request(Long.MAX_VALUE);
-        assertThat(deliver()).isEqualTo("OVERFLOW:5-6 7 8");
+        assertThat(deliver()).isEqualTo("OVERFLOW:20-21 22..38");
 
-        publish(4);
-        assertThat(deliver()).isEqualTo("9 10 11 12");
+        publish(19);
+        assertThat(deliver()).isEqualTo("39..57");
     }
 
     @Test
-    void aSubscriberThatIsSlowWithEachMessageGetsOnlyTheLatestOfABurst() {
+    void aSlowSubscriberTakesAtMostOneBufferOfABurstAtATime() {
         subscribe(Overflow.DROP_OLDEST, Long.MAX_VALUE);
-        subscriber.millisPerMessage = 10;
+        subscriber.onDelivery = () -> clock.advance(50);
 
-        publish(20);
-        assertThat(deliver()).isEqualTo("1 2 3 OVERFLOW:4-18 19 20");
-        publish(20);
-        assertThat(deliver()).isEqualTo("OVERFLOW:21-38 39 40");
-        clock.advance(50);
-        assertThat(missed).isEqualTo(33);
+        publish(100);
 
-        subscriber.millisPerMessage = 0;
-        publish(1);
-        assertThat(deliver()).isEqualTo("41");
-        publish(4);
-        assertThat(deliver()).isEqualTo("42 43 44 45");
+        assertThat(deliver()).isEqualTo("1..17 OVERFLOW:18-83 84..100");
+        assertThat(missed).isEqualTo(66);
     }
 
     @Test
     void aSubscriberThatHasNeverRequestedOverflowsImmediately() {
         subscribe(Overflow.DROP_OLDEST, 0);
 
-        publish(5);
+        publish(BUFFER + 3);
 
         assertThat(missed).isEqualTo(3);
     }
@@ -154,11 +177,11 @@ class BurstBufferTest {
     @Test
     void aPauseOfTheProcessDoesNotCountAsLag() {
         subscribe(Overflow.ERROR, Long.MAX_VALUE);
-        publish(4);
+        publish(19);
 
         clock.pause(5_000);
 
-        assertThat(deliver()).isEqualTo("1 2 3 4");
+        assertThat(deliver()).isEqualTo("1..19");
     }
 
     @Test
@@ -171,11 +194,15 @@ class BurstBufferTest {
         assertThat(missed).isZero();
 
         publish(100, payload);
-        assertThat(missed).isEqualTo(limit - 2);
+        assertThat(missed).isEqualTo(limit - BUFFER);
     }
 
     private void subscribe(Overflow overflow, long demand) {
-        channel.with(SubscriberOptions.defaults().withBuffer(2, overflow))
+        subscribe(BUFFER, overflow, demand);
+    }
+
+    private void subscribe(int buffer, Overflow overflow, long demand) {
+        channel.with(SubscriberOptions.defaults().withBuffer(buffer, overflow))
                 .deliveries()
                 .subscribe(subscriber);
         if (demand > 0) {
@@ -196,7 +223,7 @@ class BurstBufferTest {
         channel.offer(Priority.NORMAL, batch, DrainSubscription::wake);
     }
 
-    /** Runs the subscriber's thread, and returns the signals since the last time. */
+    /** Runs the subscriber's thread, and returns the signals since the last time, with consecutive messages as a range. */
     private String deliver() {
         while (!deliveryThread.isEmpty()) {
             deliveryThread.remove().run();
@@ -206,20 +233,30 @@ class BurstBufferTest {
         return signals;
     }
 
-    private final class Recorder extends BaseSubscriber<Delivery<Bytes>> {
+    private static final class Recorder extends BaseSubscriber<Delivery<Bytes>> {
         private final List<String> signals = new ArrayList<>();
-        private long millisPerMessage;
+        private Runnable onDelivery = () -> {};
+        private long first;
+        private long last;
 
         @Override
         protected void hookOnSubscribe(Subscription subscription) {}
 
         @Override
         protected void hookOnNext(Delivery<Bytes> delivery) {
-            clock.elapse(millisPerMessage);
-            signals.add(
-                    delivery instanceof Gap<Bytes> gap
-                            ? gap.reason() + ":" + gap.from() + "-" + gap.to()
-                            : String.valueOf(((Message<Bytes>) delivery).sequence()));
+            onDelivery.run();
+            if (delivery instanceof Gap<Bytes> gap) {
+                signals.add(gap.reason() + ":" + gap.from() + "-" + gap.to());
+                return;
+            }
+            long sequence = ((Message<Bytes>) delivery).sequence();
+            if (sequence == last + 1 && !signals.isEmpty()) {
+                signals.set(signals.size() - 1, first + ".." + sequence);
+            } else {
+                first = sequence;
+                signals.add(String.valueOf(sequence));
+            }
+            last = sequence;
         }
 
         @Override

@@ -251,7 +251,6 @@ class HandleTest {
         StepVerifier.create(handled(OPTIONS.withBuffer(1, Overflow.DROP_OLDEST), this::endless))
                 .then(() -> publish(1, "a"))
                 .then(() -> List.of(2, 3, 4).forEach(sequence -> publish(sequence, "m" + sequence)))
-                .then(backlog::endGrace)
                 .then(() -> work.get(0).tryEmitEmpty())
                 .expectNext("OVERFLOW 2-3")
                 .then(() -> assertThat(calls).containsExactly("a", "m4"))
