@@ -157,9 +157,6 @@ final class PeerCoordinator implements RelayRouter.Listener {
 
     @Override
     public void routeSought(Member member) {
-        if (!cores.overlay.isPartial() && member.origin().epoch() > cores.self.epoch()) { // it dials first
-            cores.overload.slow(member.origin(), cores.step.now().nanos());
-        }
         cores.links.pathChanged(member);
     }
 
@@ -219,9 +216,6 @@ final class PeerCoordinator implements RelayRouter.Listener {
         cores.joins.changed(changed, cores.overlay.sees(origin), now.nanos(), cores.step.shown);
         if (isGone) {
             cores.tailLoss.removed(origin, changed.status(), cores.overlay.isPartial(), now.nanos());
-        }
-        if (changed.status() == MemberStatus.ALIVE && cores.health.isSuspected(origin)) {
-            cores.overload.slow(origin, now.nanos());
         }
         cores.health.memberChanged(changed.member(), changed.status(), now);
         cores.overlay.memberChanged(changed.member(), changed.status(), now);

@@ -88,12 +88,6 @@ public final class HealthCore {
         }
     }
 
-    /** Returns whether this run of a member was last reported as suspected. */
-    public boolean isSuspected(Origin member) {
-        FlapHistory history = watched.get(member.id());
-        return history != null && history.suspected && history.member.origin().equals(member);
-    }
-
     /**
      * Records the loss of the link to a present member.
      *

@@ -210,9 +210,7 @@ public final class LinkMonitor {
         peer.pings.heard(now);
         for (int i = 0; i < frames.size(); i++) {
             if (frames.get(i) instanceof MembershipFrame.Ack ack) {
-                if (peer.pings.answered(ack.sequence(), now)) {
-                    overload.slow(from, stepNanos);
-                }
+                peer.pings.answered(ack.sequence(), now);
                 report(peer);
                 planAll();
             }

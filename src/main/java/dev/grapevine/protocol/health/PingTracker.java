@@ -96,10 +96,9 @@ final class PingTracker {
         progressAt = now;
     }
 
-    /** Returns whether the answer was later than distance explains. */
-    boolean answered(long sequence, long now) {
+    void answered(long sequence, long now) {
         if (awaited == NONE || sequence < awaited || sequence > latest) {
-            return false;
+            return;
         }
         // An earlier ping that has no answer by now was dropped, which shows no backlog.
         long waited = now - (sequence == latest ? pingedAt : awaitedSince);
@@ -121,7 +120,6 @@ final class PingTracker {
         }
         awaited = NONE;
         isStalled = false;
-        return waited > SLOW_NANOS + distance();
     }
 
     void tick(long now) {
@@ -136,11 +134,7 @@ final class PingTracker {
 
     /** Returns the delay that is not the link's fault: that of distance, and of an overload. */
     private long allowance() {
-        return distance() + overload.level() * timeout;
-    }
-
-    private long distance() {
-        return Math.min(timeout / 2, 2 * Math.max(0, minRoundTrip));
+        return Math.min(timeout / 2, 2 * Math.max(0, minRoundTrip)) + overload.level() * timeout;
     }
 
     /**

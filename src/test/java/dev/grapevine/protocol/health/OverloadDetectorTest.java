@@ -2,8 +2,6 @@ package dev.grapevine.protocol.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.membership.MemberId;
-import dev.grapevine.membership.Origin;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -16,7 +14,6 @@ class OverloadDetectorTest {
     private static final long TICK = 50 * MILLIS;
 
     private final OverloadDetector detector = new OverloadDetector(TICK, 0);
-    private int others = 100;
     private long now;
 
     /** Plans a tick a second ahead for each delay, and returns the level after each. */
@@ -26,16 +23,10 @@ class OverloadDetectorTest {
                     detector.planned(1_000 * MILLIS, now);
                     now += (1_000 + delay) * MILLIS;
                     detector.ticked(now);
-                    detector.update(others, now);
+                    detector.update(now);
                     return detector.level();
                 })
                 .toList();
-    }
-
-    private void slow(int peers) {
-        for (int i = 0; i < peers; i++) {
-            detector.slow(new Origin(new MemberId(0, i), 1), now);
-        }
     }
 
     @Test
@@ -45,12 +36,12 @@ class OverloadDetectorTest {
 
     @Test
     void lateTimersRaiseTheLevelAtOnceAndPunctualOnesLowerItSlowly() {
-        assertThat(ticksLateBy(700, 700, 700, 0, 0, 0, 0, 0, 0)).containsExactly(0, 0, 3, 3, 2, 2, 1, 1, 0);
+        assertThat(ticksLateBy(700, 700, 700)).containsExactly(0, 0, 3);
+        assertThat(ticksLateBy(new long[12])).containsExactly(3, 3, 3, 2, 2, 2, 2, 1, 1, 1, 1, 0);
     }
 
     @Test
     void theLevelIsBounded() {
-        slow(100);
         assertThat(ticksLateBy(60_000, 60_000, 60_000)).endsWith(OverloadDetector.MAX_LEVEL);
     }
 
@@ -63,28 +54,7 @@ class OverloadDetectorTest {
             }
             detector.ticked(now);
         }
-        detector.update(others, now);
+        detector.update(now);
         assertThat(detector.level()).isEqualTo(2);
-    }
-
-    @Test
-    void fourSlowPeersAreToleratedHoweverOftenTheyAreSlow() {
-        slow(4);
-        slow(4);
-        assertThat(ticksLateBy(0)).containsExactly(0);
-    }
-
-    @Test
-    void furtherSlowPeersCountForFifteenSeconds() {
-        slow(6);
-        assertThat(ticksLateBy(new long[14])).containsOnly(2);
-        assertThat(ticksLateBy(new long[4])).containsExactly(2, 1, 1, 0);
-    }
-
-    @Test
-    void slowPeersDoNotCountInAClusterOfSixteen() {
-        others = 15;
-        slow(15);
-        assertThat(ticksLateBy(0)).containsExactly(0);
     }
 }
