@@ -158,6 +158,25 @@ class GetLatestTest {
                 .containsExactly(0, 1, 2);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aReaderWithABadLinkPaysForItsOwnReads(boolean isLossy) {
+        start(3);
+        Flux.interval(ofMillis(50), cluster.scheduler(2))
+                .subscribe(tick -> map(2).getLatest("k").onErrorComplete().subscribe());
+        cluster.faults().lossyLink(2, isLossy ? 0.2 : 0).distantLink(2, ofMillis(isLossy ? 0 : 150));
+        readSteadily(1, 200);
+
+        int slow = 0;
+        for (int round = 0; round < 100; round++) {
+            slow += put(0, "v" + round) + millis(map(1).getLatest("k")) > 50 ? 1 : 0;
+            assertThat(read(2)).isEqualTo("v" + round);
+            cluster.advance(ofMillis(300));
+        }
+
+        assertThat(slow).as("slow rounds of 100").isLessThanOrEqualTo(isLossy ? 10 : 0);
+    }
+
     @Test
     void aMinorityFailsBeforeAndAfterItNoticesThePartition() {
         start(SimulatedCluster.builder().members(3).expectedMembers(3));

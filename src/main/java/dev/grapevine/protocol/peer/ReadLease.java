@@ -99,14 +99,10 @@ public final class ReadLease {
      * missing writes gets none, because it would delay every write.
      */
     public boolean grant(String scope, Origin reader, long view, Origin self, Collection<Origin> peers, long now) {
-        if (!grants.containsKey(scope) && grants.size() >= MAX_SCOPES) {
-            Iterator<Map<Origin, Long>> eldest = grants.values().iterator();
-            if (eldest.next().values().stream().anyMatch(end -> end - now > 0)) {
-                return false;
-            }
-            eldest.remove();
+        Map<Origin, Long> readers = readersOf(scope, now);
+        if (readers == null) {
+            return false;
         }
-        Map<Origin, Long> readers = grants.computeIfAbsent(scope, first -> new HashMap<>());
         if (!readers.containsKey(reader)) {
             readers.entrySet().removeIf(old -> old.getValue() - now <= 0 && !peers.contains(old.getKey()));
             readers.put(reader, now);
@@ -117,6 +113,18 @@ public final class ReadLease {
             readers.put(reader, now + length);
         }
         return isGranted;
+    }
+
+    /** Adds the scope to those that have readers, unless the table is full. */
+    private @Nullable Map<Origin, Long> readersOf(String scope, long now) {
+        if (!grants.containsKey(scope) && grants.size() >= MAX_SCOPES) {
+            Iterator<Map<Origin, Long>> eldest = grants.values().iterator();
+            if (eldest.next().values().stream().anyMatch(end -> end - now > 0)) {
+                return null;
+            }
+            eldest.remove();
+        }
+        return grants.computeIfAbsent(scope, first -> new HashMap<>());
     }
 
     /** Records this member's first link, at its start or after it had lost all. */
@@ -241,18 +249,25 @@ public final class ReadLease {
     }
 
     /** Begins a renewal that needs answers from at least {@code minMembers}, including this one. */
-    public Renewal renew(Collection<Origin> peers, int minMembers, long now) {
-        return new Renewal(new HashSet<>(peers), minMembers, now);
+    public Renewal renew(String scope, Collection<Origin> peers, int minMembers, long now) {
+        return new Renewal(scope, new HashSet<>(peers), minMembers, now);
     }
 
     /** The reader's half, for data that peers pass on, so that some of them can stand in for a silent writer. */
     public final class Renewal {
 
+        private final String scope;
         private final Set<Origin> asked;
         private final int minMembers;
+
+        /** Whether the scope is not known to have readers. Its writers may then have skipped a whole quorum. */
+        private final boolean isFirst;
+
         private final long began;
 
-        private Renewal(Set<Origin> asked, int minMembers, long now) {
+        private Renewal(String scope, Set<Origin> asked, int minMembers, long now) {
+            this.scope = scope;
+            this.isFirst = !grants.containsKey(scope);
             this.asked = asked;
             this.minMembers = minMembers;
             this.began = now;
@@ -263,16 +278,18 @@ public final class ReadLease {
             return Math.max(minMembers, readQuorum(peers.size() + 1));
         }
 
-        /** Decides from the current peers, those that this member has caught up with, and those that also granted. */
-        public Outcome check(Set<Origin> peers, Collection<Origin> caughtUp, Collection<Origin> granted, long now) {
+        /** Decides from the current peers, those that this member has caught up with, and those that also granted. It does not wait for a peer with an unhealthy link. */
+        public Outcome check(Set<Origin> peers, Collection<Origin> caughtUp, Collection<Origin> granted, Predicate<Origin> isHealthy, long now) {
             if (caughtUp.size() + 1 < needed(peers)) {
                 return Outcome.PENDING;
             }
             Set<Origin> missing = new HashSet<>(peers);
             caughtUp.forEach(missing::remove);
-            if (now - began < PATIENCE_NANOS && !silent.containsAll(missing)) {
+            if (now - began < PATIENCE_NANOS
+                    && missing.stream().anyMatch(peer -> !silent.contains(peer) && (isFirst || isHealthy.test(peer)))) {
                 return Outcome.PENDING;
             }
+            readersOf(scope, now);
             silent.retainAll(peers);
             silent.addAll(missing);
             return granted.size() == peers.size() && asked.equals(peers) ? Outcome.LEASED : Outcome.CAUGHT_UP;

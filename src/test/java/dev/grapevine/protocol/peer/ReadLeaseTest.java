@@ -104,12 +104,33 @@ class ReadLeaseTest {
 
     @Test
     void onlyTheGrantsOfAllPeersMakeALease() {
-        ReadLease.Renewal renewal = lease.renew(PEERS, 1, 0);
+        ReadLease.Renewal renewal = lease.renew("m", PEERS, 1, 0);
 
-        assertThat(renewal.check(PEERS, PEERS, PEERS, 0)).isEqualTo(Outcome.LEASED);
-        assertThat(renewal.check(PEERS, PEERS, Set.of(A), 0)).isEqualTo(Outcome.CAUGHT_UP);
-        assertThat(renewal.check(Set.of(A), Set.of(A), Set.of(A), 0)).isEqualTo(Outcome.CAUGHT_UP);
-        assertThat(renewal.check(PEERS, Set.of(), Set.of(), 1_000 * MS)).isEqualTo(Outcome.PENDING);
+        assertThat(renewal.check(PEERS, PEERS, PEERS, peer -> true, 0)).isEqualTo(Outcome.LEASED);
+        assertThat(renewal.check(PEERS, PEERS, Set.of(A), peer -> true, 0)).isEqualTo(Outcome.CAUGHT_UP);
+        assertThat(renewal.check(Set.of(A), Set.of(A), Set.of(A), peer -> true, 0)).isEqualTo(Outcome.CAUGHT_UP);
+        assertThat(renewal.check(PEERS, Set.of(), Set.of(), peer -> true, 1_000 * MS)).isEqualTo(Outcome.PENDING);
+    }
+
+    /** Returns when a renewal ends that only A answers. */
+    private long renewalWithoutB(String scope, boolean isHealthy) {
+        ReadLease.Renewal renewal = lease.renew(scope, PEERS, 1, 0);
+        long millis = 0;
+        while (renewal.check(PEERS, Set.of(A), Set.of(A), peer -> isHealthy, millis * MS) == Outcome.PENDING) {
+            millis++;
+        }
+        lease.answered(B, 0);
+        return millis;
+    }
+
+    @Test
+    void aRenewalSkipsAnUnhealthyPeerOnceTheScopeHasReaders() {
+        grantToA("read by a peer", 0);
+
+        assertThat(renewalWithoutB("m", false)).as("the first read").isEqualTo(100);
+        assertThat(renewalWithoutB("m", false)).isZero();
+        assertThat(renewalWithoutB("read by a peer", false)).isZero();
+        assertThat(renewalWithoutB("m", true)).isEqualTo(100);
     }
 
     @Test

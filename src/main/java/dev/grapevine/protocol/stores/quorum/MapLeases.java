@@ -69,8 +69,10 @@ final class MapLeases {
     }
 
     boolean grant(Origin reader, AppliedQuery query, Time now) {
+        // A lease would make writes wait for a reader that they otherwise skip, so its view counts as a wrong one.
+        long accepted = cluster.isResponsive(reader) ? query.view() : 0;
         return query.view() != 0
-                && lease.grant(TypedValue.name(query.store()), reader, query.view(), self, peers(), now.nanos());
+                && lease.grant(TypedValue.name(query.store()), reader, accepted, self, peers(), now.nanos());
     }
 
     Effect.@Nullable Confirmed advance(PendingCall call, ReadLease.Write write, Set<Origin> peers, Time now) {
@@ -88,9 +90,10 @@ final class MapLeases {
             PendingCall call, ReadLease.Renewal renewal, Set<Origin> peers, boolean hasData, Time now) {
         demand.add(view.present().size() - 1, 0);
         List<Origin> caughtUp = call.peers(peers, peer -> peer.caughtUp);
+        List<Origin> granted = call.peers(peers, peer -> peer.caughtUp && peer.isLeased);
         boolean isReady = hasData && !cluster.isInInitialSync();
         ReadLease.Outcome outcome = isReady
-                ? renewal.check(peers, caughtUp, call.peers(peers, peer -> peer.caughtUp && peer.isLeased), now.nanos())
+                ? renewal.check(peers, caughtUp, granted, cluster::isResponsive, now.nanos())
                 : ReadLease.Outcome.PENDING;
         boolean isHopeless = isReady && peers.size() + 1 < renewal.needed(peers);
         Verdict verdict;
