@@ -43,6 +43,11 @@ final class NodeClusterView implements ClusterView {
     }
 
     @Override
+    public boolean isSeekingNewPeers() {
+        return cores.overlay.isSeekingNewPeers() && !isPartial();
+    }
+
+    @Override
     public boolean isInInitialSync() {
         return cores.readiness.isInInitialSync();
     }

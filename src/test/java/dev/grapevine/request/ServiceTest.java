@@ -207,6 +207,19 @@ class ServiceTest {
                 .isEqualTo(before.get(i)));
     }
 
+    @Test
+    void aVanishedMemberDoesNotDelayKeyedCallsAmongTheOthers() {
+        serveName(1);
+        Service<String, String> keyed = at(0).with(CallOptions.defaults().withKey("apple"));
+        await(keyed.request("price"));
+        cluster.faults().isolate(2, Set.of());
+
+        for (int call = 0; call < 100; call++) {
+            cluster.await(keyed.request("price"), Duration.ofMillis(10));
+            cluster.advance(Duration.ofMillis(100));
+        }
+    }
+
     private List<String> ownersOf(List<String> keys, int caller) {
         return await(Flux.fromIterable(keys)
                 .flatMapSequential(key ->

@@ -78,7 +78,7 @@ final class Directory {
     boolean isComplete() {
         return hasJoined()
                 && !sessions.isAwaitingOffers()
-                && !cluster.isSeeking()
+                && !cluster.isSeekingNewPeers()
                 && (cluster.hasReached(Phase.LEAVING) || !cluster.isInInitialSync());
     }
 

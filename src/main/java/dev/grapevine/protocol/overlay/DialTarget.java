@@ -74,6 +74,11 @@ final class DialTarget {
         this.failedAt = now;
     }
 
+    /** Returns whether this address has had a link, and no other member is known to have taken it since. */
+    boolean hasAnswered() {
+        return lastPeer != null && (member == null || member.equals(lastPeer));
+    }
+
     /** Records how the latest lookup lists the address. */
     void listed(boolean isSeed, boolean isFixed, boolean isOutdated, long now) {
         listedSince = seed ? listedSince : now;

@@ -19,6 +19,9 @@ public interface ClusterView {
     /** Returns whether a first contact is pending in a full mesh. With partial views, a seed may never be linked. */
     boolean isSeeking();
 
+    /** Like {@link #isSeeking}, without the dials that replace a lost link. */
+    boolean isSeekingNewPeers();
+
     /** Returns whether this member has joined, and is not ready yet. */
     boolean isInInitialSync();
 

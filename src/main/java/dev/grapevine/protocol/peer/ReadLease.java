@@ -279,7 +279,12 @@ public final class ReadLease {
         }
 
         /** Decides from the current peers, those that this member has caught up with, and those that also granted. It does not wait for a peer with an unhealthy link. */
-        public Outcome check(Set<Origin> peers, Collection<Origin> caughtUp, Collection<Origin> granted, Predicate<Origin> isHealthy, long now) {
+        public Outcome check(
+                Set<Origin> peers,
+                Collection<Origin> caughtUp,
+                Collection<Origin> granted,
+                Predicate<Origin> isHealthy,
+                long now) {
             if (caughtUp.size() + 1 < needed(peers)) {
                 return Outcome.PENDING;
             }

@@ -96,6 +96,11 @@ public class FakeCluster implements ClusterView, MemberView {
     }
 
     @Override
+    public boolean isSeekingNewPeers() {
+        return false;
+    }
+
+    @Override
     public boolean isInInitialSync() {
         return false;
     }

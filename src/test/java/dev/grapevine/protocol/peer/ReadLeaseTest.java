@@ -108,8 +108,10 @@ class ReadLeaseTest {
 
         assertThat(renewal.check(PEERS, PEERS, PEERS, peer -> true, 0)).isEqualTo(Outcome.LEASED);
         assertThat(renewal.check(PEERS, PEERS, Set.of(A), peer -> true, 0)).isEqualTo(Outcome.CAUGHT_UP);
-        assertThat(renewal.check(Set.of(A), Set.of(A), Set.of(A), peer -> true, 0)).isEqualTo(Outcome.CAUGHT_UP);
-        assertThat(renewal.check(PEERS, Set.of(), Set.of(), peer -> true, 1_000 * MS)).isEqualTo(Outcome.PENDING);
+        assertThat(renewal.check(Set.of(A), Set.of(A), Set.of(A), peer -> true, 0))
+                .isEqualTo(Outcome.CAUGHT_UP);
+        assertThat(renewal.check(PEERS, Set.of(), Set.of(), peer -> true, 1_000 * MS))
+                .isEqualTo(Outcome.PENDING);
     }
 
     /** Returns when a renewal ends that only A answers. */

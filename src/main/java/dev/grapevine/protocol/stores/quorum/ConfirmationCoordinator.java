@@ -165,7 +165,11 @@ public final class ConfirmationCoordinator {
                     .computeIfAbsent(new Slot(wanted.store(), key), slot -> new ArrayDeque<>(1))
                     .add(call);
         } else if (wanted.what() == Confirm.What.LATEST) {
-            call.renewal = leases.lease.renew(TypedValue.name(wanted.store()), leases.peers(), wanted.members().applyAsInt(0), now.nanos());
+            call.renewal = leases.lease.renew(
+                    TypedValue.name(wanted.store()),
+                    leases.peers(),
+                    wanted.members().applyAsInt(0),
+                    now.nanos());
         } else if (wanted.what() != Confirm.What.CAUGHT_UP) {
             call.requireState(stores);
         }
