@@ -53,9 +53,9 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * Reads a key, and sees every write that has completed through {@link #withReadYourWrites()} on any ready member.
      *
      * <p>The first read asks the other members, which grant a lease of 250 ms. Under it, reads are local and emit on
-     * the subscribing thread. Steady reads renew the lease in the background. While a member does not answer, each read
-     * asks the others, and needs half of the cluster and at least one other member. If three or more members are
-     * expected, it also needs a majority of those.
+     * the subscribing thread. Steady reads renew the lease in the background. While a member is silent or has an
+     * unhealthy link, each read asks the others, and needs half of the cluster and at least one other member. If three
+     * or more members are expected, it also needs a majority of those.
      *
      * <p>Writes also complete on a member that is cut off, and the other side sees them only when the partition heals.
      *

@@ -278,7 +278,10 @@ public final class ReadLease {
             return Math.max(minMembers, readQuorum(peers.size() + 1));
         }
 
-        /** Decides from the current peers, those that this member has caught up with, and those that also granted. It does not wait for a peer with an unhealthy link. */
+        /**
+         * Decides from the current peers, those that this member has caught up with, and those that also granted. Beyond
+         * its quorum, it waits only for healthy peers.
+         */
         public Outcome check(
                 Set<Origin> peers,
                 Collection<Origin> caughtUp,
