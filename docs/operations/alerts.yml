@@ -57,7 +57,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The probes of {{ $labels.instance }} keep failing'
-          remedy: Check this instance for CPU throttling, long garbage collections and packet loss. See docs/operations/troubleshooting.md#failure-modes.
+          remedy: Check this instance for CPU throttling, long garbage collections and packet loss. See docs/operations/failures.md.
 
   - name: grapevine-topics
     rules:
