@@ -8,9 +8,9 @@ import java.util.Arrays;
  * of Lifeguard's local health from probes to links.
  *
  * <p>The result is a level from 0 to {@value #MAX_LEVEL}. If three of the last five timers were at least 100 ms late, the
- * level is 1, and one more for each further 250 ms. It rises at once, and falls by one every four seconds. At level
- * {@code k}, timeouts and gossip rounds last {@code k + 1} times as long, and the budgets of repairs are divided by
- * {@code 2^k}.
+ * level is 1, and one more for each further 250 ms. It rises at once. It falls by one every two seconds, or every four
+ * while one of those timers was late. At level {@code k}, timeouts and gossip rounds last {@code k + 1} times as long,
+ * and the budgets of repairs are divided by {@code 2^k}.
  *
  * <p>Slow peers do not count: a network fault makes them slow too, and needs its repairs at full speed.
  */
@@ -20,7 +20,7 @@ public final class OverloadDetector {
 
     private static final long MIN_DELAY_NANOS = 100_000_000L;
     private static final long STEP_NANOS = 250_000_000L;
-    private static final long DECAY_NANOS = 4_000_000_000L;
+    private static final long DECAY_NANOS = 2_000_000_000L;
 
     private final long tickNanos;
     private final long[] timerDelays = new long[5];
@@ -60,7 +60,9 @@ public final class OverloadDetector {
         int before = level;
         if (measured >= level || now - decayAt >= 0) {
             level = Math.max(measured, level - 1);
-            decayAt = now + DECAY_NANOS;
+            // The level lowers the load, so mostly punctual timers do not show that the overload has ended.
+            boolean isPunctual = Arrays.stream(timerDelays).allMatch(delay -> delay < MIN_DELAY_NANOS);
+            decayAt = now + (isPunctual ? 1 : 2) * DECAY_NANOS;
         }
         measured = 0;
         return level != before;

@@ -37,7 +37,13 @@ class OverloadDetectorTest {
     @Test
     void lateTimersRaiseTheLevelAtOnceAndPunctualOnesLowerItSlowly() {
         assertThat(ticksLateBy(700, 700, 700)).containsExactly(0, 0, 3);
-        assertThat(ticksLateBy(new long[12])).containsExactly(3, 3, 3, 2, 2, 2, 2, 1, 1, 1, 1, 0);
+        assertThat(ticksLateBy(new long[10])).containsExactly(3, 3, 3, 2, 2, 2, 2, 1, 1, 0);
+    }
+
+    @Test
+    void theLevelFallsHalfAsFastWhileSomeTimersAreLate() {
+        ticksLateBy(700, 700, 700, 0, 0, 0);
+        assertThat(ticksLateBy(100, 0, 0, 0, 100, 0, 0, 0, 100)).containsExactly(2, 2, 2, 2, 1, 1, 1, 1, 0);
     }
 
     @Test
