@@ -163,7 +163,7 @@ final class CoreScheduler {
     }
 
     private void tickMembership(Time now) {
-        if (cores.overload.update(now.nanos())) {
+        if (cores.overload.update(cores.peers.present().size() - 1, now.nanos())) {
             cores.swim.setOverload(cores.overload.level());
             cores.links.planAll();
         }
