@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,8 @@ final class CostTable {
     static final String MAIN = "main";
 
     private static final Pattern NUMBER = Pattern.compile("\\d+");
+
+    private static final List<Measure> CELL = List.of(Measure.SLOWEST, Measure.MEAN, Measure.FAILED);
 
     private final String preamble;
 
@@ -70,8 +73,9 @@ final class CostTable {
 
     private static Map<Figure, Long> parseFigures(List<String> cells) {
         Map<Figure, Long> figures = new HashMap<>();
+        Iterator<String> cell = cells.iterator();
         for (Column column : Column.values()) {
-            List<String> numbers = NUMBER.matcher(cells.get(column.ordinal()))
+            List<String> numbers = NUMBER.matcher(cell.next())
                     .results()
                     .map(MatchResult::group)
                     .toList();
@@ -79,7 +83,7 @@ final class CostTable {
                 figures.put(new Figure(column, Measure.FAILED), 0L);
             }
             for (int i = 0; i < numbers.size(); i++) {
-                figures.put(new Figure(column, Measure.values()[i]), Long.parseLong(numbers.get(i)));
+                figures.put(new Figure(column, CELL.get(i)), Long.parseLong(numbers.get(i)));
             }
         }
         return figures;

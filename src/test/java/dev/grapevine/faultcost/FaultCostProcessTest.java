@@ -16,12 +16,14 @@ class FaultCostProcessTest {
 
     private static final boolean IS_FULL = TestScale.size(0, 1) == 1;
 
-    /** Partial-view mode takes longer than all other clusters together, so the second tier has one fault there. */
+    /** Partial-view mode takes longer than all other clusters together, so the second tier has only the faults of zones there. */
     @Test
     void noFaultCostsMoreThanOnARelease() throws Exception {
         List<Scenario> scenarios = Scenario.all().stream()
-                .filter(scenario ->
-                        IS_FULL || scenario.topology() != Topology.PARTIAL_VIEW || scenario.fault() == Fault.FIREWALL)
+                .filter(scenario -> IS_FULL
+                        || scenario.topology() != Topology.PARTIAL_VIEW
+                        || scenario.fault().reach == Fault.Reach.BLIP
+                        || scenario.fault() == Fault.NO_ROUTE)
                 .toList();
         CostTable recorded = CostTable.read();
 

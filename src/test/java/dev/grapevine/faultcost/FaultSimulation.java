@@ -95,7 +95,7 @@ final class FaultSimulation {
     private void makeCalls(long round) {
         List<Integer> members = List.copyOf(healthy);
         for (Column column : load) {
-            int caller = members.get((int) ((round + column.ordinal()) % members.size()));
+            int caller = members.get((int) ((round + load.indexOf(column)) % members.size()));
             // One key would rarely meet the faulty member of a large cluster.
             for (int i = column == Column.LIMITER ? 1 + members.size() / 2 : 1; i > 0; i--) {
                 call(column, caller, members.get(random.nextInt(members.size())));
