@@ -52,7 +52,7 @@ public final class GrapevineProxyManager extends AbstractProxyManager<String> {
 
     /**
      * Returns a builder with Bucket4j's usual options. By default, a bucket expires a minute after it has refilled.
-     * Without a request timeout, a call waits a second for each of at most two members that do not answer.
+     * Without a request timeout, a call waits up to a second for members that do not answer.
      *
      * @param grapevine the node, which need not be running
      * @return the builder

@@ -31,7 +31,7 @@ public interface BucketStore {
         throw new UnsupportedOperationException(getClass().getName() + " does not support a timeout");
     }
 
-    /** Interprets commands. It runs under a lock, so it must be quick and must not block. */
+    /** Interprets commands. A node runs one at a time, on any caller's thread, so it must be quick and must not block. */
     @FunctionalInterface
     interface Operation {
 

@@ -13,7 +13,7 @@ import reactor.core.publisher.Mono;
  *
  * <p>One member decides each key, and copies its bucket to a second in the background. After a crash or a pause of that
  * member, only the permits of its last moment may be granted again. Each side of a partition may use what remains of a
- * bucket, or the whole limit if it has neither copy.
+ * bucket, or the whole limit if it has neither copy. So may each member that packet loss or a lack of CPU makes too slow.
  *
  * <p>All methods are thread-safe and non-blocking. Applications should not implement this interface: later releases may
  * add methods to it.
@@ -35,8 +35,8 @@ public interface RateLimiter {
      *
      * @param key the key, of any length
      * @param permits 1 to the limit's burst
-     * @return a {@code Mono} that makes an attempt for each subscription. It does not fail if members do: it waits a
-     *     second for each of at most two that do not answer, and then decides locally
+     * @return a {@code Mono} that makes an attempt for each subscription. It does not fail if members do: after a
+     *     second at the latest, it decides locally
      * @throws IllegalArgumentException if the permits are out of range
      */
     Mono<Verdict> tryAcquire(String key, long permits);
@@ -63,16 +63,16 @@ public interface RateLimiter {
     }
 
     /**
-     * Reserves the next permit, and waits until it is free. The callers of all members are served in the order of their
-     * reservations. If one cancels, this member's later callers move up. The spare permit is returned, or if another
-     * member has reserved a later one, kept for this member's next caller. Callers whose permits are free together, as in
-     * a window or after a pause of this member, continue concurrently.
+     * Waits until a permit is free, and takes it. Each member serves its callers in order, and members take turns. A
+     * permit is reserved at most a second ahead, so a cancelled wait delays others by no more. Callers whose permits are
+     * free together, as in a window or after a pause of this member, continue concurrently.
      *
      * @param key the key, of any length
-     * @param maxWait the bound of the wait for the permit, which is known when it is reserved
-     * @return a {@code Mono} that reserves a permit for each subscription, and completes empty when it may be used. It
-     *     fails at once with {@link RateLimitExceededException} if that would take longer than {@code maxWait}. It fails
-     *     with {@link IllegalStateException} if it must wait and the node is not running, or if 65,536 callers wait
+     * @param maxWait the bound of the wait for the permit
+     * @return a {@code Mono} that takes a permit for each subscription, and completes empty when it may be used. It fails
+     *     with {@link RateLimitExceededException} as soon as it is known that this would take longer than
+     *     {@code maxWait}. It fails with {@link IllegalStateException} if it must wait and the node is not running, or if
+     *     65,536 callers wait
      * @throws IllegalArgumentException if {@code maxWait} is negative
      */
     default Mono<Void> acquire(String key, Duration maxWait) {

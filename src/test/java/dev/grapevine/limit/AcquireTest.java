@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,15 +61,19 @@ class AcquireTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void callersOfAllMembersAreServedInOrderAtTheRate(boolean isWindow) {
+    void membersTakeTurnsAtTheRateAndServeTheirCallersInOrder(boolean isWindow) {
         openOnePerSecond(isWindow);
 
         IntStream.range(0, 20).forEach(caller -> acquire(caller, caller % 3));
         cluster.advance(ofSeconds(20));
 
-        assertThat(served.keySet())
-                .containsExactlyElementsOf(IntStream.range(0, 20).boxed().toList());
-        served.forEach((caller, second) -> assertThat(second).isEqualTo((long) caller));
+        assertThat(served.values())
+                .containsExactlyElementsOf(LongStream.range(0, 20).boxed().toList());
+        served.forEach((caller, second) -> assertThat(second).isBetween(caller - 2L, caller + 2L));
+        for (int member : List.of(0, 1, 2)) {
+            assertThat(served.keySet().stream().filter(caller -> caller % 3 == member))
+                    .isSorted();
+        }
     }
 
     @Test
@@ -109,7 +114,99 @@ class AcquireTest {
         acquire(3, 2);
         cluster.advance(ofSeconds(10));
 
-        assertThat(served).containsExactly(Map.entry(0, 0L), Map.entry(2, 2L), Map.entry(3, 3L));
+        assertThat(served).containsOnlyKeys(0, 2, 3);
+        assertThat(served.values()).containsExactly(0L, 1L, 2L);
+    }
+
+    @Test
+    void waitsThatHaveTimedOutLeaveTheKeyFreeOnEveryMember() {
+        open(RateLimit.of(10, ofSeconds(1)));
+        for (int caller = 0; caller < 300; caller++) {
+            cluster.scheduler().schedule(acquire(caller, caller % 3)::dispose, 2, TimeUnit.SECONDS);
+        }
+
+        cluster.advance(ofMillis(2_000 + 1_100));
+
+        for (int call = 0; call < 30; call++) {
+            assertThat(cluster.await(limiters.get(call % 3).tryAcquire("key"), ofSeconds(1)))
+                    .matches(RateLimiter.Verdict::isGranted);
+            cluster.advance(ofMillis(100));
+        }
+    }
+
+    @Test
+    void timeoutsBelowTheHorizonWasteFewPermits() {
+        open(RateLimit.of(10, ofSeconds(1)).withBurst(1));
+
+        for (int caller = 0; caller < 2_000; caller++) {
+            cluster.scheduler().schedule(acquire(caller, caller % 3)::dispose, 300, TimeUnit.MILLISECONDS);
+        }
+
+        assertThat(served).hasSizeBetween(195, 201);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aStopJustBeforeAWindowReturnsThePermitsThatWereReservedInIt(int member) {
+        open(RateLimit.perWindow(20, ofSeconds(50)));
+        IntStream.range(0, 40).forEach(caller -> acquire(caller, member));
+        cluster.advance(start.plusMillis(49_700).minus(cluster.time()));
+
+        cluster.await(cluster.node(member).stop(), ofSeconds(5));
+        cluster.advance(ofSeconds(1));
+
+        assertThat(errors).hasSize(20);
+        assertThat(cluster.await(limiters.get((member + 1) % 3).tryAcquire("key", 20), ofSeconds(1)))
+                .matches(RateLimiter.Verdict::isGranted);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aLongQueueOnOneMemberDoesNotTakeAWholeWindowFromAnother(int member) {
+        open(RateLimit.perWindow(100, ofSeconds(10)));
+        IntStream.range(0, 400).forEach(caller -> acquire(caller, member));
+
+        acquire(400, (member + 1) % 3);
+        cluster.advance(ofSeconds(7));
+
+        assertThat(served).hasSize(200).containsEntry(400, 10L);
+    }
+
+    @Test
+    void aHighRateIsReachedOverDistantLinks() {
+        open(RateLimit.of(1_000, ofSeconds(1)).withBurst(1));
+        cluster.faults().latency(ofMillis(10), Duration.ZERO);
+
+        cluster.await(
+                Flux.range(0, 15_000)
+                        .flatMap(call -> limiters.get(call % 3).acquire("key"), 3_000)
+                        .then(),
+                ofSeconds(20));
+
+        assertThat(cluster.time().minus(start)).isBetween(ofMillis(14_990), ofMillis(15_200));
+    }
+
+    @Test
+    void aCallerThatOtherMembersDelayFailsWithinItsBound() {
+        openOnePerSecond(false);
+        IntStream.range(0, 20).forEach(caller -> acquire(caller, 0));
+        Flux<Void> callers = Flux.range(0, 5).flatMap(call -> limiters.get(1).acquire("key", ofSeconds(6)));
+
+        assertThatThrownBy(() -> cluster.await(callers.then(), ofSeconds(6)))
+                .hasStackTraceContaining(RateLimitExceededException.class.getName());
+    }
+
+    @Test
+    void aResetServesTheNextCallerOfAMemberThatHasAQueue() {
+        open(RateLimit.of(2, ofSeconds(50)));
+        IntStream.range(0, 3).forEach(caller -> acquire(caller, 0));
+        cluster.advance(ofSeconds(3));
+
+        cluster.await(limiters.get(1).reset("key"), ofSeconds(1));
+        acquire(3, 0);
+        cluster.advance(ofMillis(50));
+
+        assertThat(served.values()).containsExactly(0L, 0L, 3L, 3L);
     }
 
     @ParameterizedTest

@@ -9,15 +9,20 @@ import dev.grapevine.LogLines;
 import dev.grapevine.TestScale;
 import dev.grapevine.limit.RateLimiter.Verdict;
 import dev.grapevine.simulation.SimulatedCluster;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -239,6 +244,47 @@ class RateLimitFaultTest {
         }
 
         assertThat(late).as("a third of one second's calls").hasValueBetween(1, 50);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("ci")
+    void aSickMemberDelaysNoCallOfTheOthersBeyondASecondAndAtMostDoublesTheLimit(boolean isStarved) {
+        if (isStarved) {
+            cluster.faults().starve(2, ofMillis(50));
+        } else {
+            cluster.faults().lossyLink(2, 0.2);
+        }
+        int[] granted = new int[150];
+        List<Duration> times = new ArrayList<>();
+
+        for (int call = 0; call < 3_000; call++) {
+            int member = call % 3;
+            int user = call / 20;
+            Duration start = cluster.time();
+            limiters.get(member).tryAcquire("user" + user).subscribe(verdict -> {
+                granted[user] += verdict.isGranted() ? 1 : 0;
+                if (member != 2) {
+                    times.add(cluster.time().minus(start));
+                }
+            });
+            cluster.advance(ofMillis(15));
+        }
+        cluster.advance(ofSeconds(30));
+
+        assertThat(times).hasSize(2_000).allMatch(time -> time.compareTo(ofSeconds(1)) <= 0);
+        assertThat(times.stream().filter(time -> time.toMillis() > 50))
+                .as("only the calls for its own third of the keys are slow")
+                .hasSizeBetween(1, 800);
+        assertThat(IntStream.of(granted).max().orElseThrow()).isBetween(PERMITS, 2 * PERMITS);
+    }
+
+    @Test
+    void aCallHasOneDeadlineHoweverManyMembersAreFrozen() {
+        cluster = start(6);
+        IntStream.range(1, 6).forEach(member -> cluster.stall(member, ofSeconds(4)));
+
+        assertThat(cluster.await(attempts(0, KEYS, 1), ofMillis(1_001))).isEqualTo(KEYS);
     }
 
     @Test

@@ -237,7 +237,7 @@ class RateLimitSimulationTest {
             scenario.load(ofSeconds(3));
             Map<String, Integer> during = new TreeMap<>(scenario.totals());
             assertThat(during.values()).allSatisfy(total -> assertThat(total).isBetween(PERMITS, 2 * PERMITS));
-            assertThat(scenario.slowest).isLessThan(ofMillis(2_600));
+            assertThat(scenario.slowest).isLessThan(ofMillis(1_100));
             scenario.cluster.advance(ofSeconds(30));
             scenario.cluster.heal();
             scenario.cluster.awaitMembership(ofSeconds(60));

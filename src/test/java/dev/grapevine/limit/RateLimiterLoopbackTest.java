@@ -11,6 +11,7 @@ import dev.grapevine.request.RequestService;
 import dev.grapevine.test.LoopbackCluster;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
@@ -50,9 +51,10 @@ class RateLimiterLoopbackTest {
 
     private long unsentBuckets(int member) {
         Object runtime = requireNonNull(ReflectionTestUtils.getField(cluster.node(member), "buckets"));
-        List<Object> routers = requireNonNull(ReflectionTestUtils.invokeMethod(runtime, "opened"));
-        return routers.stream()
-                .mapToLong(router -> requireNonNull(ReflectionTestUtils.<Long>invokeMethod(router, "unsentBuckets")))
+        Map<?, ?> routers = (Map<?, ?>) requireNonNull(ReflectionTestUtils.getField(runtime, "stores"));
+        return routers.values().stream()
+                .map(router -> requireNonNull(ReflectionTestUtils.<Mono<Long>>invokeMethod(router, "countUnsent")))
+                .mapToLong(count -> requireNonNull(count.toFuture().join()))
                 .sum();
     }
 

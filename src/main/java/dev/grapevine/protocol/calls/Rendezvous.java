@@ -4,6 +4,7 @@ import static dev.grapevine.internal.Hashes.fnvOfChars;
 import static dev.grapevine.internal.Hashes.mix64;
 
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MemberId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -18,12 +19,17 @@ public final class Rendezvous {
         Member owner = null;
         long best = Long.MIN_VALUE;
         for (Member member : members) {
-            long score = mix64(mix64(hash ^ member.id().high()) ^ member.id().low());
+            long score = rank(hash, member.id());
             if (score >= best) {
                 best = score;
                 owner = member;
             }
         }
         return owner;
+    }
+
+    /** Returns a member's rank for a key's hash. The highest wins. */
+    public static long rank(long hash, MemberId member) {
+        return mix64(mix64(hash ^ member.high()) ^ member.low());
     }
 }

@@ -12,69 +12,71 @@ final class BucketCall {
 
     /** One of the call's commands, on its way to the member that decides it. */
     final class Command {
+        final BucketCall call = BucketCall.this;
         final Item item;
+
+        /** When this member stops waiting for others, and decides. */
+        final long deadline;
+
         private final int index;
 
-        /** The members that it has waited for in vain. */
-        int timeouts;
+        boolean isDecided;
 
-        /** The fetches of its bucket so far, the epoch of the last, and the answers that it lacks. */
-        int fetches;
+        /** The epoch in which its bucket was last fetched, and the replies that it still awaits. */
+        long fetchEpoch = -1;
 
-        long fetchedIn = -1;
-        int awaited;
+        int openFetches;
 
-        Command(Item item, int index) {
+        Command(Item item, int index, long deadline) {
             this.item = item;
             this.index = index;
+            this.deadline = deadline;
         }
 
-        BucketCall call() {
-            return BucketCall.this;
+        boolean isPending() {
+            return !isDecided && !isCancelled;
         }
 
-        /** Returns whether this has ended the call. */
-        boolean reply(byte[] reply) {
-            replies[index] = reply;
-            return --open == 0;
+        void reply(byte[] reply) {
+            isDecided = true;
+            setReply(index, reply);
+        }
+
+        void fail(Throwable cause) {
+            error = cause;
+            reply(new byte[0]);
         }
     }
 
-    /** The members that have not answered the caller. */
+    /** The members that are silent for the caller. */
     final List<MemberId> excluded;
-
-    final boolean isLocal;
-    final Consumer<BucketCall> onEnd;
 
     volatile boolean isCancelled;
 
     @Nullable Throwable error;
 
+    private final Consumer<BucketCall> onEnd;
     private final byte[][] replies;
-    private int open;
+    private int openReplies;
 
-    BucketCall(int commands, List<MemberId> excluded, boolean isLocal, Consumer<BucketCall> onEnd) {
-        this.replies = new byte[commands][];
-        this.open = commands;
+    /** @param onEnd runs within the core's step */
+    BucketCall(int replies, List<MemberId> excluded, Consumer<BucketCall> onEnd) {
+        this.replies = new byte[replies][];
+        this.openReplies = replies;
         this.excluded = excluded;
-        this.isLocal = isLocal;
         this.onEnd = onEnd;
     }
 
-    Command command(Item item, int index) {
-        return new Command(item, index);
+    void setReply(int index, byte[] reply) {
+        replies[index] = reply;
+        if (--openReplies == 0) {
+            onEnd.accept(this);
+        }
     }
 
-    /** Returns the joined replies of a call that has ended without an error. */
+    /** Returns the joined replies of a call that has ended without an error. Several replies have one length. */
     byte[] reply() {
-        if (replies.length == 1) {
-            return replies[0];
-        }
-        int size = 0;
-        for (byte[] reply : replies) {
-            size += reply.length;
-        }
-        ByteBuffer joined = ByteBuffer.allocate(size);
+        ByteBuffer joined = ByteBuffer.allocate(replies.length * replies[0].length);
         for (byte[] reply : replies) {
             joined.put(reply);
         }

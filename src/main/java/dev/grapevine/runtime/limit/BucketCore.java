@@ -1,14 +1,13 @@
 package dev.grapevine.runtime.limit;
 
-import static dev.grapevine.runtime.limit.BucketMessage.MERGE;
-import static dev.grapevine.runtime.limit.BucketMessage.RUN;
-import static dev.grapevine.runtime.limit.BucketMessage.SYNC;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 
-import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.runtime.limit.BucketCall.Command;
 import dev.grapevine.runtime.limit.BucketMessage.Item;
+import dev.grapevine.runtime.limit.BucketMessage.Kind;
 import dev.grapevine.runtime.limit.BucketPeer.Exchange;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,148 +15,102 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides where the commands of one store run. It has no thread or clock: each input follows a call of {@link #advance},
- * and adds its results to the {@link Output}. Not thread-safe.
+ * Decides where the commands of one store run. It has no thread or clock: a step is {@link #advance}, one input, and
+ * {@link #flush}. {@link BucketPeer} tracks each peer's health, {@link BucketReplicator} places the copies, and
+ * {@link BucketSender} makes the requests. Not thread-safe.
  *
  * <p><b>The promise.</b> Among healthy members a limit is exact. A crash or a pause grants again only what the owner had
- * granted and not yet copied, however often it happens.
+ * granted and not yet copied, however often it happens. If that conflicts with a prompt answer, the answer wins.
  *
  * <ol>
- *   <li><b>One member decides a key:</b> its owner, which ranks highest among those that are neither leaving nor silent.
- *       Every other member forwards to a higher rank, so forwarding ends.
- *   <li><b>The next in rank has a copy</b>, which the {@link BucketReplicator} sends. Silence moves no buckets: the copy's
- *       holder stands in, and owes its writes to the owner.
- *   <li><b>An owner decides on the latest copy.</b> After a change of members, a peer's silence, or its own pause, it
- *       trusts no peer to be in sync. It fetches each command's bucket from a peer until that one, with the same view,
- *       owes it nothing. A peer that has answered a fetch knows the owner, and so has stopped deciding.
+ *   <li><b>One member decides a key:</b> the first in rank that is neither leaving nor silent. Every other member
+ *       forwards to a higher rank, so forwarding ends. Nobody takes another's word for a member's silence.
+ *   <li><b>The next in rank has a copy.</b> Silence moves no buckets: the copy's holder stands in, and owes its writes to
+ *       the owner.
+ *   <li><b>An owner decides on the latest copy.</b> After a change of members or its own pause, it fetches each
+ *       command's bucket from a peer until that one, with the same view, owes it nothing. A peer that has answered a
+ *       fetch knows the owner, and so has stopped deciding. An owner with a copy does not wait for an unreliable peer.
+ *   <li><b>A command has one deadline</b>, at which the member that has it decides. A forwarded command carries an
+ *       earlier one, so a healthy member answers in time even if it waits for a sick one.
  *   <li><b>A leaver stays</b> until the others have restored the second copies, and answers fetches until then.
  * </ol>
  *
- * <p><b>Silence</b> is a second without any reply, so a member that waits for another or works through a backlog is not
- * silent. The second is counted on a clock that stops while this member's own timer is late. Nobody stands in for a
- * member that it has just heard from, so one bad link does not give a key two owners.
- *
- * <p><b>Partitions.</b> If the two holders cannot reach each other or have not met, both decide, and the {@linkplain StoredBucket more used
- * copy} survives. A member that reaches neither starts a full bucket. It keeps that, so this happens once.
+ * <p><b>The excess.</b> When copies meet, the {@linkplain StoredBucket more used} survives, so no member grants a permit
+ * twice. By 1 and 4, the healthy members act as one. Each sick member can thus add the limit once, and no more.
  */
 final class BucketCore {
 
-    static final long TIMEOUT = 1_000_000_000L;
-
-    /** A pause of twice this time is noticed, and nobody stands in for a shorter one. */
-    private static final long IDLE_TICK = 400_000_000L;
-
-    private static final long BUSY_TICK = 50_000_000L;
-
-    /** The lag of a copy under load. After a quiet period, a write is copied at once. */
-    private static final long COPY_INTERVAL = 25_000_000L;
-
-    private static final long PROBE_AFTER = TIMEOUT / 4;
-    private static final long RECENT = TIMEOUT / 2;
+    static final long DEADLINE_NANOS = SECONDS.toNanos(1);
 
     /** How long a reset waits for the other copy. */
-    private static final long RESET_WAIT = TIMEOUT / 4;
+    private static final long RESET_WAIT_NANOS = MILLISECONDS.toNanos(250);
 
-    private static final int MAX_TIMEOUTS = 2;
-    private static final int MAX_FETCHES = 3;
-    private static final int MAX_COMMANDS = 256;
+    /** What the shell does for the core. None of it calls the core back within the step. */
+    interface Effects {
+        void send(Exchange exchange);
 
-    /** Behind so many requests, commands wait for the next reply or tick, and then share one. */
-    private static final int MAX_RUNS = 2;
-
-    /** What the shell is to do. */
-    static final class Output {
-        final List<Exchange> sends = new ArrayList<>();
-        final List<Exchange> cancellations = new ArrayList<>();
-        final List<BucketCall> ended = new ArrayList<>();
-        final List<Member> silent = new ArrayList<>();
+        void reportSilence(Member member);
     }
 
-    /** A reply that waits for a peer to confirm a reset, or without a key, for a hand-over. */
-    private record HeldReply(
-            Command command,
-            Bytes reply,
-            BucketPeer peer,
-            @Nullable BucketKey key,
-            long since) {}
+    /** A reply that waits for the copy of a reset, or for a hand-over. */
+    private record HeldReply(BooleanSupplier isReady, Runnable send) {
+        boolean trySend() {
+            boolean isSent = isReady.getAsBoolean();
+            if (isSent) {
+                send.run();
+            }
+            return isSent;
+        }
+    }
+
+    final BucketTimer timer;
 
     private final MemberId self;
     private final BucketType type;
     private final BucketTable table;
+    private final Effects effects;
     private final BucketReplicator replicator;
-    private final int maxCommands;
+    private final BucketSender sender;
     private final Map<MemberId, BucketPeer> peers = new LinkedHashMap<>();
+    private final List<HeldReply> heldReplies = new ArrayList<>();
+    private final Queue<Command> waiting = new PriorityQueue<>((a, b) -> Long.signum(a.deadline - b.deadline));
 
-    /** Former peers that may still answer the commands that they have accepted. */
-    private final List<BucketPeer> departed = new ArrayList<>();
-
-    private final List<HeldReply> held = new ArrayList<>();
-
-    private Output output = new Output();
     private List<Member> responders = List.of();
     private List<Member> members = List.of();
-    private boolean isLeaving;
-    private boolean hasUnsent;
+
+    /** Spares a local command the pass over all peers. */
+    private boolean needsFlush;
 
     /** Rises whenever what was fetched may be outdated. */
-    private long epoch;
-
-    private long now;
-    private long tickAt;
-
-    /** The time for which the timer was late. */
-    private long paused;
+    private long fetchEpoch;
 
     /** @param maxBytes the limit of a request */
-    BucketCore(MemberId self, BucketType type, BucketTable table, int maxBytes, long now) {
+    BucketCore(MemberId self, BucketType type, BucketTable table, Effects effects, int maxBytes, long now) {
         this.self = self;
         this.type = type;
         this.table = table;
-        this.replicator = new BucketReplicator(self, type, table, peers.values(), maxBytes);
-        this.maxCommands = type.isBuiltIn() ? Math.max(1, Math.min(MAX_COMMANDS, maxBytes / 128)) : 1;
-        this.now = now;
-        this.tickAt = now;
+        this.effects = effects;
+        this.timer = new BucketTimer(now);
+        this.replicator = new BucketReplicator(self, type, table, timer, peers.values(), maxBytes);
+        this.sender = new BucketSender(peers.values(), replicator, timer, effects, maxBytes, type.isBuiltIn());
     }
 
-    private long clock() {
-        return now - paused;
-    }
-
-    /** Ends a step, with the requests that are due. */
-    Output takeOutput() {
-        if (hasUnsent) {
-            flush(false);
+    /** Begins a step, with the members that serve the store, all members, and the time. */
+    void advance(List<Member> serving, List<Member> present, long now) {
+        if (timer.advance(now)) {
+            peers.values().forEach(peer -> requireSync(peer, true));
         }
-        Output taken = output;
-        output = new Output();
-        return taken;
-    }
-
-    /** Returns when {@link #tick} is due. */
-    long tickAt() {
-        return tickAt;
-    }
-
-    boolean knows(List<Member> serving, List<Member> present) {
-        return serving.equals(responders) && present.equals(members);
-    }
-
-    /** Sets the time, the members that serve the store, and all members. */
-    void advance(List<Member> serving, List<Member> present, long time) {
-        paused += Math.max(0, Math.min(time - tickAt, time - now));
-        now = time;
-        if (now - tickAt > IDLE_TICK) {
-            tickAt = now;
-            resync();
-        }
-        if (!knows(serving, present)) {
-            responders = serving;
-            members = present;
+        boolean hasChanged = !serving.equals(responders) || !present.equals(members);
+        responders = serving;
+        members = present;
+        if (hasChanged) {
             updatePeers();
         }
     }
@@ -169,14 +122,13 @@ final class BucketCore {
         responders.forEach(member -> current.put(member.id(), member)); // the latest epoch is last
         current.remove(self);
         List<BucketPeer> gone = new ArrayList<>(peers.values());
-        gone.removeIf(peer -> current.containsKey(peer.id) && peerOf(current.get(peer.id)) != null);
-        gone.forEach(peer -> peers.remove(peer.id));
-        current.forEach((id, member) -> peers.computeIfAbsent(id, first -> new BucketPeer(member, clock())));
-        updateView();
+        gone.removeAll(current.values().stream().map(this::peerOf).toList());
+        peers.values().removeAll(gone);
+        current.forEach((id, member) -> peers.computeIfAbsent(id, first -> new BucketPeer(member, timer)));
+        updateView(replicator.isLeaving());
         for (BucketPeer peer : gone) {
-            peer.isLeaving = true;
-            departed.add(peer);
-            exclude(peer, exchange -> exchange.isLost || exchange.message.type() != RUN, false);
+            peer.onLeave();
+            exclude(peer, exchange -> exchange.isLost || exchange.kind() != Kind.RUN); // it may still answer those
         }
     }
 
@@ -185,418 +137,271 @@ final class BucketCore {
         return peer != null && peer.member.origin().equals(member.origin()) ? peer : null;
     }
 
-    private void updateView() {
+    private void updateView(boolean isLeaving) {
         boolean isOffered = responders.stream().anyMatch(member -> member.id().equals(self));
-        if (replicator.updateView(isOffered, isLeaving, now)) {
-            resync();
+        if (replicator.updateView(isOffered, isLeaving)) {
+            peers.values().forEach(peer -> requireSync(peer, false));
         }
+        needsFlush = true;
     }
 
-    private void resync() {
-        peers.values().forEach(this::resync);
-    }
-
-    private void resync(BucketPeer peer) {
-        epoch++;
-        peer.isSynced = false;
-        peer.askAt = clock();
-        hasUnsent = true;
+    private void requireSync(BucketPeer peer, boolean isNeeded) {
+        peer.requireSync(isNeeded);
+        fetchEpoch++;
+        needsFlush = true;
     }
 
     /** Begins to hand over. Later commands are forwarded. */
     void leave() {
-        isLeaving = true;
-        updateView();
-        resync();
-        peers.values().stream().filter(peer -> peer.isSilent).forEach(peer -> exclude(peer, Exchange::isProbe, false));
+        updateView(true);
+        peers.values().stream()
+                .filter(BucketPeer::isSilent)
+                .forEach(peer -> exclude(peer, exchange -> exchange.kind() == Kind.PROBE));
     }
 
     /** Returns whether every peer that answers has confirmed the leave, and has what it is owed. */
     boolean isHandedOver() {
-        return isLeaving
-                && peers.values().stream()
-                        .allMatch(peer -> peer.isSilent || (peer.hasConfirmedLeave && !peer.isOwed()));
+        return replicator.isLeaving()
+                && replicator.owesNobody()
+                && peers.values().stream().allMatch(peer -> peer.isSilent() || peer.isSynced());
     }
 
-    /** Returns how many buckets have writes that their holders lack. */
-    long unsentBuckets() {
-        return replicator.unsent(now);
+    long countUnsent() {
+        return replicator.countUnsent();
     }
 
-    void execute(BucketCall call, Item command) {
-        route(call.command(command, 0));
+    /** Starts a call's commands. They share the earliest deadline, because they share one reply. */
+    void execute(BucketCall call, List<Item> items) {
+        long nanos = DEADLINE_NANOS;
+        for (Item item : items) {
+            nanos = item.nanosToLive() > 0 ? Math.min(nanos, item.nanosToLive()) : nanos;
+        }
+        for (int i = 0; i < items.size(); i++) {
+            Command command = call.new Command(items.get(i), i, timer.clock() + nanos);
+            route(command);
+            if (command.isPending()) {
+                waiting.add(command);
+            }
+        }
     }
 
     private void route(Command command) {
-        if (command.call().isCancelled) {
+        if (!command.isPending()) {
             return;
         }
-        BucketPeer owner = command.timeouts >= MAX_TIMEOUTS ? null : owner(command);
-        if (owner != null) {
-            owner.commands.add(command);
-            hasUnsent = true;
-        } else if (command.timeouts >= MAX_TIMEOUTS || !fetch(command)) {
+        BucketPeer decider = replicator.view().decider(command.item.key());
+        if (decider != null) {
+            decider.runs.add(command);
+            needsFlush = true;
+        } else if (command.fetchEpoch == fetchEpoch || !fetch(command)) {
             decide(command);
         }
     }
 
-    /** Returns null for this member, which also decides if there is no candidate. */
-    private @Nullable BucketPeer owner(Command command) {
-        BucketKey key = command.item.key();
-        long best = replicator.isCandidate() ? key.rank(self) : Long.MIN_VALUE;
-        BucketPeer owner = null;
-        for (BucketPeer peer : peers.values()) {
-            long rank = key.rank(peer.id);
-            if (rank > best && !peer.isLeaving && !isExcluded(peer, command)) {
-                best = rank;
-                owner = peer;
-            }
-        }
-        return owner;
-    }
-
-    private boolean isExcluded(BucketPeer peer, Command command) {
-        return peer.isSilent
-                || (command.call().excluded.contains(peer.id)
-                        && (peer.heardAt == null || clock() - peer.heardAt >= RECENT));
-    }
-
     /** Returns whether the command waits for the copies of other members. */
     private boolean fetch(Command command) {
-        if (command.fetchedIn == epoch || command.fetches == MAX_FETCHES) {
-            return false;
-        }
+        boolean hasOwnCopy = replicator.find(command.item.key()) != null;
         for (BucketPeer peer : peers.values()) {
-            if (mayHaveLaterCopy(peer, command.item.key()) && !isExcluded(peer, command)) {
+            if (peer.isWorthFetching(hasOwnCopy)) {
                 peer.fetches.add(command);
-                command.awaited++;
-                hasUnsent = true;
+                command.openFetches++;
+                needsFlush = true;
             }
         }
-        command.fetches++;
-        command.fetchedIn = epoch;
-        return command.awaited > 0;
+        command.fetchEpoch = fetchEpoch;
+        return command.openFetches > 0;
     }
 
-    /** A leaver still has the buckets whose other holder is silent. */
-    private boolean mayHaveLaterCopy(BucketPeer peer, BucketKey key) {
-        return !peer.isSynced || (peer.isLeaving && table.get(key, now) == null);
-    }
-
-    private void fetched(Command command) {
-        if (--command.awaited == 0) {
+    private void endFetch(Command command) {
+        if (--command.openFetches == 0) {
             route(command);
         }
     }
 
     private void decide(Command command) {
+        command.isDecided = true;
         BucketKey key = command.item.key();
-        BucketTable.Update update = table.update(key, type, now);
+        BucketTable.Update update = table.update(key, type, timer.now());
         byte[] reply;
         try {
             reply = Objects.requireNonNull(
                     type.operation().apply(update, command.item.data().toArray()), "The operation returned null");
         } catch (RuntimeException | Error error) {
-            fail(command, error);
+            command.fail(error);
             return;
         }
         update.commit();
-        BucketPeer holder = update.hasChanged() ? replicator.wrote(key, now) : null;
-        if (holder != null && !holder.isSilent) {
-            hasUnsent |= holder.sending.isEmpty() && (update.isReset() || isDue(holder.copyAt));
-            planTick(holder);
-            if (update.isReset()) {
-                held.add(new HeldReply(command, Bytes.wrap(reply), holder, key, clock()));
-                return;
-            }
-        }
-        reply(command, reply);
-    }
-
-    private void reply(Command command, byte[] reply) {
-        if (command.reply(reply)) {
-            output.ended.add(command.call());
-        }
-    }
-
-    private void fail(Command command, Throwable error) {
-        command.call().error = error;
-        reply(command, new byte[0]);
-    }
-
-    /** Handles a peer's request. */
-    void receive(Member sender, BucketMessage request, BucketCall call) {
-        BucketPeer peer = peerOf(sender);
-        if (peer != null) {
-            if (request.type() == SYNC) {
-                answered(peer); // it decides as soon as it has the reply
-            }
-            heard(peer, request);
-        }
-        List<Item> items = request.items();
-        if (request.type() == RUN) {
-            for (int i = 0; i < items.size(); i++) {
-                route(call.command(items.get(i), i));
-            }
+        BucketPeer holder = update.hasChanged() ? replicator.replicate(key, null) : null;
+        if (holder != null && update.isReset()) {
+            long until = timer.clock() + Math.min(RESET_WAIT_NANOS, command.deadline - timer.clock());
+            holder.copies.sendAt = timer.clock();
+            heldReplies.add(new HeldReply(
+                    () -> holder.isSilent() || !holder.copies.contains(key) || timer.isDue(until),
+                    () -> command.reply(reply)));
+            needsFlush = true;
             return;
-        } else if (request.type() == MERGE) {
-            boolean reachesAllHolders =
-                    request.view() == replicator.view() && !request.excluded().contains(sender.id());
-            hasUnsent |= replicator.merge(items, peer, !reachesAllHolders, now);
+        } else if (holder != null) {
+            needsFlush |= sender.isCopyDue(holder);
         }
-        Command whole = call.command(new Item(new BucketKey(0, 0), Bytes.EMPTY), 0);
-        List<Item> copies = request.type() == SYNC ? replicator.find(items, now) : List.of();
-        Bytes reply = BucketMessage.CODEC.encode(message(MERGE, peer, copies));
-        if (request.type() == SYNC && items.isEmpty() && peer != null && awaitsHandOver(peer)) {
-            held.add(new HeldReply(whole, reply, peer, null, clock()));
-        } else {
-            reply(whole, reply.toArray());
-        }
+        command.reply(reply);
     }
 
-    /** A leaver stays until its buckets have two copies again. */
-    private boolean awaitsHandOver(BucketPeer peer) {
-        return peer.isLeaving && peers.values().stream().anyMatch(other -> !other.isSilent && other.isOwed());
+    void onRequest(Member from, BucketMessage request, BucketCall call) {
+        BucketPeer peer = peerOf(from);
+        if (peer != null) {
+            if (request.kind().isSync() && peer.onSyncRequest()) { // it decides as soon as it has the reply
+                updateView(replicator.isLeaving());
+            }
+            onMessage(peer, request);
+        }
+        if (request.kind() == Kind.RUN) {
+            execute(call, request.items());
+            return;
+        } else if (request.kind() == Kind.COPY) {
+            boolean relays = request.view() != replicator.viewHash() || request.announcesLeaveOf(from.id());
+            replicator.merge(request.items(), peer, relays);
+        }
+        List<Item> copies = request.kind() == Kind.FETCH ? replicator.copiesOf(request.items()) : List.of();
+        byte[] reply = BucketMessage.CODEC
+                .encode(sender.message(Kind.COPY, peer, copies))
+                .toArray();
+        boolean awaitsHandOver = request.kind() == Kind.SYNC && peer != null && peer.isLeaving();
+        heldReplies.add(new HeldReply(() -> !awaitsHandOver || replicator.owesNobody(), () -> call.setReply(0, reply)));
+        needsFlush = true;
     }
 
     /** Learns what every message says about its sender. */
-    private void heard(BucketPeer peer, BucketMessage message) {
-        peer.heardAt = clock();
-        if (!peer.isLeaving && message.excluded().contains(peer.id)) {
-            peer.isLeaving = true;
-            updateView();
-        } else if (peer.isSynced && !message.isComplete()) {
-            resync(peer);
+    private void onMessage(BucketPeer peer, BucketMessage message) {
+        boolean owesBuckets = peer.onMessage(message, message.excluded().contains(self));
+        if (!peer.isLeaving() && message.announcesLeaveOf(peer.member.id())) {
+            peer.onLeave();
+            updateView(replicator.isLeaving());
+        } else if (owesBuckets && !replicator.isLeaving()) {
+            requireSync(peer, false);
         }
     }
 
-    private void answered(BucketPeer peer) {
-        if (peer.isSilent) {
-            peer.isSilent = false;
-            peer.waitingSince = clock();
-            resync(peer);
-            updateView();
+    /** Handles the reply to a {@link Kind#RUN}. */
+    void onDecided(Exchange exchange, byte[] replies) {
+        if (!close(exchange)) {
+            return;
         }
-    }
-
-    /** Handles the reply to commands. */
-    void decided(Exchange exchange, byte[] replies) {
-        if (close(exchange)) {
-            hasUnsent |= !exchange.peer.commands.isEmpty();
-            int length = replies.length / exchange.commands.size();
-            for (int i = 0; i < exchange.commands.size(); i++) {
-                reply(exchange.commands.get(i), Arrays.copyOfRange(replies, i * length, (i + 1) * length));
+        int length = replies.length / exchange.commands.size();
+        for (int i = 0; i < exchange.commands.size(); i++) {
+            if (exchange.commands.get(i).isPending()) {
+                exchange.commands.get(i).reply(Arrays.copyOfRange(replies, i * length, (i + 1) * length));
             }
         }
     }
 
     /** Handles the reply to any other request. */
-    void replied(Exchange exchange, BucketMessage reply) {
+    void onReply(Exchange exchange, BucketMessage reply) {
         if (!close(exchange)) {
             return;
         }
         BucketPeer peer = exchange.peer;
-        heard(peer, reply);
-        boolean hasSameView = reply.view() == replicator.view();
-        if (exchange.message.type() == SYNC) {
-            peer.hasConfirmedLeave |=
-                    exchange.isProbe() && exchange.message.excluded().contains(self);
-            replicator.merge(reply.items(), peer, false, now);
-            peer.isSynced |= hasSameView && reply.isComplete() && exchange.epoch == epoch;
-            exchange.commands.forEach(this::fetched);
-        } else if (exchange.hasCopies()) {
-            replicator.confirmed(peer, hasSameView, now);
+        onMessage(peer, reply);
+        boolean hasSameView = reply.view() == replicator.viewHash();
+        if (exchange.kind().isSync()) {
+            replicator.merge(reply.items(), peer, false);
+            if (replicator.isLeaving() ? exchange.kind() == Kind.SYNC : hasSameView && reply.isComplete()) {
+                peer.onSynced(exchange);
+            }
+            exchange.commands.forEach(this::endFetch);
+        } else if (exchange.kind() == Kind.COPY) {
+            replicator.onConfirmed(peer, hasSameView);
         }
-        hasUnsent = true;
     }
 
     /** Records that a request was answered, and returns false if it had been abandoned. */
     private boolean close(Exchange exchange) {
-        BucketPeer peer = exchange.peer;
-        boolean wasOpen = peer.open.remove(exchange);
-        if (wasOpen) {
-            peer.waitingSince = clock();
-            peer.heardAt = clock();
-            answered(peer);
+        boolean wasOpen = exchange.peer.close(exchange);
+        if (wasOpen && exchange.peer.onAnswer()) {
+            updateView(replicator.isLeaving());
         }
+        needsFlush = true;
         return wasOpen;
     }
 
-    /** Handles a request that has not reached its member, or has lost its reply. Only silence excludes one that stays. */
-    void lost(Exchange exchange) {
+    /** Handles a request that has not reached its member, or has lost its reply. Only a timeout excludes one that stays. */
+    void onLost(Exchange exchange) {
         exchange.isLost = true;
-        if (exchange.peer.isLeaving && exchange.peer.open.contains(exchange)) {
-            exclude(exchange.peer, exchange::equals, false);
+        if (exchange.peer.isLeaving()
+                && !exchange.peer.openRequests(exchange::equals).isEmpty()) {
+            exclude(exchange.peer, exchange::equals);
         }
     }
 
-    /**
-     * Handles a request that has failed for another reason.
-     *
-     * @param remote the error of the peer's operation; null if this member could not send it, as while it stops
-     */
-    void failed(Exchange exchange, @Nullable Throwable remote) {
-        BucketPeer peer = exchange.peer;
-        if (remote == null ? !peer.open.remove(exchange) : !close(exchange)) {
+    /** @param remote the error of the peer's operation; null if this member could not send the request, as while it stops */
+    void onFailure(Exchange exchange, @Nullable Throwable remote) {
+        if (remote == null ? !exchange.peer.close(exchange) : !close(exchange)) {
             return;
+        } else if (exchange.kind() == Kind.COPY) {
+            exchange.peer.copies.endBatch(false);
+            exchange.peer.copies.sendAt = timer.clock() + BucketTimer.IDLE_NANOS;
         }
-        if (exchange.message.type() == SYNC) {
-            exchange.commands.forEach(this::fetched);
-        } else if (exchange.message.type() == RUN) {
-            for (Command command : exchange.commands) {
-                if (remote == null) {
-                    decide(command);
-                } else {
-                    fail(command, remote);
-                }
+        for (Command command : exchange.commands) {
+            if (exchange.kind() == Kind.FETCH) {
+                endFetch(command);
+            } else if (command.isPending() && remote != null) {
+                command.fail(remote);
+            } else if (command.isPending()) {
+                decide(command);
             }
-        } else if (exchange.hasCopies()) {
-            peer.requeue();
-            peer.copyAt = clock() + IDLE_TICK;
         }
     }
 
     /** Cancels requests, so that a member that wakes does not charge their commands a second time. */
-    private void exclude(BucketPeer peer, Predicate<Exchange> isAbandoned, boolean isTimeout) {
-        if (!peer.isSilent) {
-            peer.isSilent = true;
-            peer.askAt = clock(); // a paused member answers the first probe when it wakes
-            hasUnsent = true;
-            updateView();
-            if (!peer.isLeaving) {
-                output.silent.add(peer.member);
+    private void exclude(BucketPeer peer, Predicate<Exchange> isAbandoned) {
+        if (!peer.isSilent() && !peer.isLeaving()) {
+            effects.reportSilence(peer.member);
+        }
+        peer.onSilence();
+        updateView(replicator.isLeaving());
+        for (Exchange exchange : peer.openRequests(isAbandoned)) {
+            peer.close(exchange);
+            exchange.cancellation.run();
+            (exchange.kind() == Kind.RUN ? peer.runs : peer.fetches).addAll(exchange.commands);
+            if (exchange.kind() == Kind.COPY) {
+                peer.copies.endBatch(false);
             }
         }
-        List<Command> commands = drain(peer.commands);
-        List<Command> fetches = drain(peer.fetches);
-        for (Exchange exchange : peer.open.stream().filter(isAbandoned).toList()) {
-            (exchange.message.type() == RUN ? commands : fetches).addAll(exchange.commands);
-            peer.open.remove(exchange);
-            output.cancellations.add(exchange);
-            if (exchange.hasCopies()) {
-                peer.requeue();
-            }
-        }
-        for (Command command : commands) {
-            command.timeouts += isTimeout ? 1 : 0;
-            route(command);
-        }
-        fetches.forEach(this::fetched);
-    }
-
-    private boolean awaitsReset(BucketPeer peer) {
-        return !held.isEmpty() && held.stream().anyMatch(reply -> reply.key != null && reply.peer.equals(peer));
-    }
-
-    private void releaseHeld() {
-        held.removeIf(reply -> {
-            boolean isDone = reply.peer.isSilent
-                    || (reply.key == null
-                            ? !awaitsHandOver(reply.peer)
-                            : !reply.peer.lacks(reply.key) || isDue(reply.since + RESET_WAIT));
-            if (isDone) {
-                reply(reply.command, reply.reply.toArray());
-            }
-            return isDone;
-        });
+        peer.runs.forEach(this::route);
+        peer.runs.clear();
+        peer.fetches.forEach(this::endFetch);
+        peer.fetches.clear();
     }
 
     void tick() {
-        tickAt = now + IDLE_TICK;
-        departed.removeIf(peer -> peer.open.isEmpty());
-        for (BucketPeer peer :
-                Stream.concat(peers.values().stream(), departed.stream()).toList()) {
-            if (peer.isAwaited() && isDue(peer.waitingSince + TIMEOUT)) {
-                exclude(peer, any -> true, true);
-            }
-            for (Exchange exchange : peer.open) {
-                if (exchange.isLost) {
-                    exchange.isLost = false;
-                    output.sends.add(exchange);
-                }
-            }
-            planTick(peer);
-        }
-        flush(true);
-    }
-
-    private void flush(boolean isTick) {
-        hasUnsent = false;
+        timer.onTick();
+        replicator.continueScan();
         for (BucketPeer peer : peers.values()) {
-            if (!peer.isSilent) {
-                flush(peer, isTick);
-            } else if (peer.open.isEmpty() && !isLeaving && isDue(peer.askAt)) {
-                ask(peer, MERGE);
+            if (!peer.openRequests(exchange -> timer.isDue(exchange.timeoutAt)).isEmpty()) {
+                exclude(peer, any -> true);
             }
         }
-        releaseHeld();
-    }
-
-    private void flush(BucketPeer peer, boolean isTick) {
-        if (peer.sending.isEmpty() && (isDue(peer.copyAt) || awaitsReset(peer))) {
-            List<Item> copies = replicator.nextBatch(peer, now);
-            if (!copies.isEmpty()) {
-                peer.copyAt = clock() + (peer.isOwed() ? 0 : COPY_INTERVAL);
-                send(peer, MERGE, copies, List.of());
+        while (!waiting.isEmpty() && timer.isDue(waiting.element().deadline)) {
+            Command command = waiting.remove();
+            if (command.isPending()) {
+                decide(command);
             }
         }
-        if (isTick || peer.commands.size() >= maxCommands || peer.openRuns() < MAX_RUNS) {
-            send(peer, RUN, peer.commands);
+        peers.values().forEach(sender::onTick);
+        needsFlush = true;
+    }
+
+    /** Ends a step, with the requests and replies that are due. */
+    void flush() {
+        if (needsFlush) {
+            needsFlush = false;
+            peers.values().forEach(sender::flush);
+            heldReplies.removeIf(HeldReply::trySend);
         }
-        send(peer, SYNC, peer.fetches);
-        if ((isLeaving ? !peer.hasConfirmedLeave : !peer.isSynced) && isDue(peer.askAt) && !peer.isAsked()) {
-            ask(peer, SYNC);
-        } else if (!peer.open.isEmpty() && isDue(peer.waitingSince + PROBE_AFTER) && isDue(peer.askAt)) {
-            ask(peer, MERGE); // it may be waiting for a third member
+        while (!waiting.isEmpty() && !waiting.element().isPending()) {
+            waiting.remove();
         }
-        planTick(peer);
-    }
-
-    private void planTick(BucketPeer peer) {
-        boolean awaitsBatch = (!peer.written.isEmpty() || !peer.owed.isEmpty()) && !isDue(peer.copyAt);
-        long delay = awaitsBatch ? peer.copyAt - clock() : peer.isAwaited() ? BUSY_TICK : IDLE_TICK;
-        tickAt = now + Math.min(tickAt - now, delay);
-    }
-
-    private void ask(BucketPeer peer, byte kind) {
-        peer.askAt = clock() + PROBE_AFTER;
-        send(peer, kind, List.of(), List.of());
-    }
-
-    private void send(BucketPeer peer, byte kind, List<Command> waiting) {
-        List<Command> all = waiting.isEmpty() ? List.of() : drain(waiting);
-        for (int from = 0; from < all.size(); from += maxCommands) {
-            List<Command> batch = all.subList(from, Math.min(all.size(), from + maxCommands));
-            List<Item> items = new ArrayList<>(batch.size());
-            batch.forEach(command -> items.add(kind == RUN ? command.item : new Item(command.item.key(), Bytes.EMPTY)));
-            send(peer, kind, items, batch);
+        if (!waiting.isEmpty()) {
+            timer.tickBy(waiting.element().deadline);
         }
-    }
-
-    private void send(BucketPeer peer, byte kind, List<Item> items, List<Command> commands) {
-        peer.waitingSince = peer.open.isEmpty() ? clock() : peer.waitingSince;
-        Exchange exchange = new Exchange(peer, message(kind, peer, items), commands, epoch);
-        peer.open.add(exchange);
-        output.sends.add(exchange);
-    }
-
-    private BucketMessage message(byte kind, @Nullable BucketPeer to, List<Item> items) {
-        List<MemberId> excluded = new ArrayList<>(isLeaving ? List.of(self) : List.of());
-        for (BucketPeer peer : peers.values()) {
-            if (peer.isSilent) {
-                excluded.add(peer.id);
-            }
-        }
-        return new BucketMessage(kind, excluded, items, replicator.view(), to != null && !to.isOwed());
-    }
-
-    private boolean isDue(long time) {
-        return clock() - time >= 0;
-    }
-
-    private static List<Command> drain(List<Command> from) {
-        List<Command> drained = new ArrayList<>(from);
-        from.clear();
-        return drained;
     }
 }

@@ -1,7 +1,7 @@
 package dev.grapevine.runtime.limit;
 
-import dev.grapevine.internal.Hashes;
 import dev.grapevine.membership.MemberId;
+import dev.grapevine.protocol.calls.Rendezvous;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -31,9 +31,8 @@ sealed class BucketKey permits StoredBucket {
         }
     }
 
-    /** Returns a member's rank for this key, by rendezvous hashing. All releases must compute the same. */
     final long rank(MemberId member) {
-        return Hashes.mix64(Hashes.mix64(high ^ member.high()) ^ member.low());
+        return Rendezvous.rank(high, member);
     }
 
     @Override

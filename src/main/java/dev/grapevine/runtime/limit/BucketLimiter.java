@@ -1,7 +1,6 @@
 package dev.grapevine.runtime.limit;
 
 import dev.grapevine.internal.Arguments;
-import dev.grapevine.internal.Durations;
 import dev.grapevine.limit.BucketStore;
 import dev.grapevine.limit.RateLimit;
 import dev.grapevine.limit.RateLimitExceededException;
@@ -16,9 +15,6 @@ import reactor.core.publisher.Mono;
 final class BucketLimiter implements RateLimiter {
 
     private static final Duration DEFAULT_WAIT = Duration.ofMinutes(1);
-
-    /** Added to a bucket's capacity, it stays far below {@link StoredBucket#FOREVER}. */
-    private static final long MAX_WAIT_NANOS = Duration.ofDays(3_650).toNanos();
 
     private final BucketStore store;
     private final PermitQueue queue;
@@ -41,13 +37,15 @@ final class BucketLimiter implements RateLimiter {
     @Override
     public Mono<Verdict> tryAcquire(String key, long permits) {
         Arguments.between(1, permits, limit.burst(), "permits");
-        return take(key, permits, 0).map(usage -> verdict(usage.isGranted(), usage, permits));
+        return execute(key, algorithm.take(permits, 0)).map(usage -> {
+            observer.permitsRequested(name, usage.isGranted());
+            return verdict(usage.isGranted(), usage, permits);
+        });
     }
 
     @Override
     public Mono<Verdict> peek(String key) {
-        return execute(key, algorithm.take(1, LimitAlgorithm.PEEK))
-                .map(usage -> verdict(algorithm.untilFree(usage, 1) == 0, usage, 1));
+        return execute(key, algorithm.peek()).map(usage -> verdict(algorithm.untilFree(usage, 1) == 0, usage, 1));
     }
 
     private Verdict verdict(boolean isGranted, Usage usage, long permits) {
@@ -64,26 +62,15 @@ final class BucketLimiter implements RateLimiter {
     public Mono<Void> acquire(String key, Duration maxWait) {
         Arguments.check(
                 !Objects.requireNonNull(maxWait, "maxWait").isNegative(), "maxWait must not be negative", maxWait);
-        long bound = Durations.toNanos(maxWait, MAX_WAIT_NANOS);
-        Mono<PermitQueue.Reservation> reservation = take(key, 1, bound).map(usage -> {
-            if (!usage.isGranted()) {
-                throw new RateLimitExceededException(name, Duration.ofNanos(algorithm.untilFree(usage, 1)), maxWait);
-            }
-            return new PermitQueue.Reservation(algorithm.untilFree(usage, 0), elapsed -> execute(
-                            key, algorithm.giveBack(usage.nanosToLive() - elapsed))
-                    .map(Usage::isGranted));
-        });
-        return queue.await(algorithm.type().name() + "/" + prefix + key, bound, reservation);
+        String id = algorithm.type().name() + "/" + prefix + Objects.requireNonNull(key, "key");
+        return queue.await(new PermitQueue.Source(id, name, algorithm, command -> execute(key, command)), maxWait)
+                .doOnSuccess(none -> observer.permitsRequested(name, true))
+                .doOnError(RateLimitExceededException.class, refused -> observer.permitsRequested(name, false));
     }
 
     @Override
     public Mono<Void> reset(String key) {
-        return execute(key, algorithm.take(0, 0)).then();
-    }
-
-    private Mono<Usage> take(String key, long permits, long maxWait) {
-        return execute(key, algorithm.take(permits, maxWait))
-                .doOnNext(usage -> observer.permitsRequested(name, usage.isGranted()));
+        return execute(key, algorithm.reset()).then();
     }
 
     private Mono<Usage> execute(String key, byte[] command) {

@@ -8,28 +8,60 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A request between the members of a store, or the reply to one that runs no commands.
+ * A request between the members of a store. The reply to all but a {@link Kind#RUN} is a {@link Kind#COPY}, which may
+ * be empty.
  *
- * @param excluded the members that have not answered the sender, and the sender itself if it is leaving
- * @param view the hash of the members among which the sender ranks. Never 0, which 0.8.0 takes for an
- *     older member
- * @param isComplete whether the receiver has confirmed all buckets that were handed over to it
+ * @param excluded the members that decide no keys in the sender's eyes: the silent ones, and itself if it is leaving
+ * @param view the hash of the sender's {@link BucketView}
+ * @param isComplete whether the sender owes the receiver no buckets
  */
-record BucketMessage(byte type, List<MemberId> excluded, List<Item> items, long view, boolean isComplete) {
+record BucketMessage(Kind kind, List<MemberId> excluded, List<Item> items, long view, boolean isComplete) {
 
-    /** Runs the items as commands. The reply is their replies, joined. */
-    static final byte RUN = 1;
-    /** Carries copies of buckets. Without items, it is a probe. */
-    static final byte MERGE = 2;
-    /** Asks for the buckets of the items' keys. Without items, a leaver gets its reply after the hand-over. */
-    static final byte SYNC = 3;
+    /** On the wire, two kinds share a type if only one of them has items. */
+    enum Kind {
+        /** Runs commands. The reply is their replies, joined. */
+        RUN(1),
+        /** Carries copies of buckets. */
+        COPY(2),
+        /** Asks whether the receiver answers. */
+        PROBE(2),
+        /** Asks for the copies of some keys, and is also a sync. */
+        FETCH(3),
+        /** Makes the receiver stop standing in for the sender. A leaver gets its reply after the hand-over. */
+        SYNC(3);
+
+        private final byte type;
+
+        Kind(int type) {
+            this.type = (byte) type;
+        }
+
+        private static Kind of(byte type, int items) {
+            if (type < RUN.type || type > SYNC.type || (type == RUN.type && items < 1)) {
+                throw new IllegalArgumentException("Invalid bucket message: type " + type + ", " + items + " items");
+            }
+            return type == RUN.type ? RUN : type == COPY.type ? (items > 0 ? COPY : PROBE) : (items > 0 ? FETCH : SYNC);
+        }
+
+        boolean isSync() {
+            return type == SYNC.type;
+        }
+    }
 
     /** Above the size of a message without members and items. */
     static final int HEADER_BYTES = 32;
 
     private static final byte VERSION = 1;
 
-    /** A bucket, a command or a key. Times are relative, so that no clocks are compared. */
+    boolean announcesLeaveOf(MemberId sender) {
+        return excluded.contains(sender);
+    }
+
+    /**
+     * A bucket, a command or a key. Times are relative, so that no clocks are compared.
+     *
+     * @param nanosToLive how long the receiver keeps the bucket, or may take for the command. 0.8.0 gives a command 0
+     */
     record Item(
             BucketKey key,
             long nanosToLive,
@@ -39,11 +71,15 @@ record BucketMessage(byte type, List<MemberId> excluded, List<Item> items, long 
             long generation,
             long stamp) {
 
-        Item(BucketKey key, Bytes data) {
-            this(key, 0, false, data, 0, 0, 0);
+        static Item command(BucketKey key, Bytes command, long nanosToLive) {
+            return new Item(key, nanosToLive, false, command, 0, 0, 0);
         }
 
-        /** Returns the size in a merge, which is the largest. */
+        static Item key(BucketKey key) {
+            return command(key, Bytes.EMPTY, 0);
+        }
+
+        /** Returns the size of a copy, which is the largest. */
         int size() {
             return 53 + data.length();
         }
@@ -62,7 +98,7 @@ record BucketMessage(byte type, List<MemberId> excluded, List<Item> items, long 
                 size += item.size();
             }
             ByteBuffer out = ByteBuffer.allocate(size);
-            out.put(message.type).putInt(message.excluded.size()).putInt(message.items.size());
+            out.put(message.kind.type).putInt(message.excluded.size()).putInt(message.items.size());
             message.excluded.forEach(id -> out.putLong(id.high()).putLong(id.low()));
             for (Item item : message.items) {
                 out.putLong(item.key.high).putLong(item.key.low);
@@ -70,7 +106,7 @@ record BucketMessage(byte type, List<MemberId> excluded, List<Item> items, long 
                 out.putInt(item.data.length()).put(item.data.asByteBuffer());
             }
             out.put(VERSION).putLong(message.view).put((byte) (message.isComplete ? 1 : 0));
-            if (message.type == MERGE) {
+            if (message.kind == Kind.COPY) {
                 message.items.forEach(item ->
                         out.putLong(item.resetNanos).putLong(item.generation).putLong(item.stamp));
             }
@@ -83,9 +119,7 @@ record BucketMessage(byte type, List<MemberId> excluded, List<Item> items, long 
             byte type = in.get();
             int members = in.getInt();
             int count = in.getInt();
-            if (type < RUN || type > SYNC || (type == RUN && count < 1)) {
-                throw new IllegalArgumentException("Invalid bucket message: type " + type + ", " + count + " items");
-            }
+            Kind kind = Kind.of(type, count);
             List<MemberId> excluded = new ArrayList<>();
             for (int i = 0; i < members; i++) {
                 excluded.add(new MemberId(in.getLong(), in.getLong()));
@@ -102,8 +136,8 @@ record BucketMessage(byte type, List<MemberId> excluded, List<Item> items, long 
             if (!in.hasRemaining() || in.get() != VERSION) {
                 throw new IllegalArgumentException("Unknown version of a bucket message");
             }
-            BucketMessage message = new BucketMessage(type, excluded, items, in.getLong(), in.get() != 0);
-            if (type == MERGE) {
+            BucketMessage message = new BucketMessage(kind, excluded, items, in.getLong(), in.get() != 0);
+            if (kind == Kind.COPY) {
                 items.replaceAll(item -> new Item(
                         item.key,
                         item.nanosToLive,

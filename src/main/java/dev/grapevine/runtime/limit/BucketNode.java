@@ -25,6 +25,9 @@ public interface BucketNode {
     /** @param usesEventLoop whether the service's handler runs there, and so never blocks */
     <Q> RequestService<Q, byte[]> service(String name, Codec<Q> requests, boolean usesEventLoop);
 
+    /** A stopping node refuses requests, so that they cannot prolong its drain. Afterwards, these may still be sent. */
+    Mono<byte[]> admitAfterDrain(Mono<byte[]> request);
+
     List<Member> members();
 
     /** Completes after the initial sync. */
@@ -38,4 +41,17 @@ public interface BucketNode {
 
     /** Returns the threads on which callers continue. */
     Scheduler threads();
+
+    /** Ends on one of those threads. It fails if the node is not running, and never ends if the node stops first. */
+    default Mono<Void> delay(long nanos) {
+        Mono<Void> onEventLoop = Mono.create(sink -> {
+            Disposable timer = schedule(sink::success, nanos);
+            if (timer == null) {
+                sink.error(new IllegalStateException("The node is not running"));
+            } else {
+                sink.onCancel(timer);
+            }
+        });
+        return onEventLoop.publishOn(threads());
+    }
 }

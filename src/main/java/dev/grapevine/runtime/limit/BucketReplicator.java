@@ -1,144 +1,172 @@
 package dev.grapevine.runtime.limit;
 
-import dev.grapevine.internal.Hashes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.runtime.limit.BucketMessage.Item;
+import dev.grapevine.runtime.limit.BucketView.Holders;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a {@link BucketCore} that keeps each bucket at its <b>holders</b>: the two members of the view that rank
- * highest for its key. Each peer has a queue of keys, not of writes, so a hot key costs one item in a batch. A member
- * drops a copy only when a holder with the same view has confirmed it.
+ * Keeps each bucket of a store at its holders, and hands buckets over when the view changes. A member drops a copy only
+ * when a holder with the same view has confirmed it.
  */
 final class BucketReplicator {
 
     /** Small enough that a thin link delivers a batch well within the timeout. */
     private static final int BATCH_BYTES = 32 << 10;
 
-    /** The members that can hold buckets. */
-    private record View(boolean hasSelf, List<BucketPeer> peers) {}
+    /** The buckets that one step examines, in about a millisecond. */
+    private static final int SLICE = 2_048;
 
-    /** The other holders of a key, in rank order, and this member's rank among all holders. */
-    private record Holders(List<BucketPeer> peers, boolean hasSelf, boolean isOwner) {}
+    /** Between two slices, sockets have their turn. */
+    static final long SLICE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private final MemberId self;
     private final BucketType type;
     private final BucketTable table;
+    private final BucketTimer timer;
     private final Collection<BucketPeer> peers;
     private final int maxBytes;
 
-    private View view = new View(false, List.of());
-
-    /** The view whose holders have the buckets, or are owed them by members that stay. */
-    private View settled = view;
-
-    private long hash = 1;
+    private BucketView view;
+    private long viewHash;
     private boolean isLeaving;
 
-    BucketReplicator(MemberId self, BucketType type, BucketTable table, Collection<BucketPeer> peers, int maxBytes) {
-        this.self = self;
+    /** The views for which each bucket was last placed. There are several if a change has interrupted a scan. */
+    private final List<BucketView> earlierViews = new ArrayList<>();
+
+    /** The scan for new holders reads this from the start, and appends the buckets that can wait. */
+    private List<StoredBucket> scan = List.of();
+
+    private int scanned;
+    private int firstPass;
+
+    BucketReplicator(
+            MemberId self,
+            BucketType type,
+            BucketTable table,
+            BucketTimer timer,
+            Collection<BucketPeer> peers,
+            int maxBytes) {
+        this.view = new BucketView(self, false, List.of());
+        this.viewHash = view.hash();
         this.type = type;
         this.table = table;
+        this.timer = timer;
         this.peers = peers;
         this.maxBytes = maxBytes;
     }
 
-    /** Returns the hash of the view, which is never 0. */
-    long view() {
-        return hash;
+    BucketView view() {
+        return view;
     }
 
-    boolean isCandidate() {
-        return view.hasSelf;
+    long viewHash() {
+        return viewHash;
     }
 
-    /** Queues the buckets that have new holders, and returns whether the view has changed. */
-    boolean updateView(boolean isOffered, boolean leaves, long now) {
-        isLeaving = leaves;
+    /** Returns whether a peer may lack buckets that it needs in order to decide. */
+    boolean owes(BucketPeer peer) {
+        return isScanning() || peer.copies.hasOwed();
+    }
+
+    /** Returns whether every peer that answers has what it needs. */
+    boolean owesNobody() {
+        return !isScanning() && peers.stream().allMatch(peer -> peer.isSilent() || !owes(peer));
+    }
+
+    boolean isLeaving() {
+        return isLeaving;
+    }
+
+    private boolean isScanning() {
+        return scanned < scan.size();
+    }
+
+    /** Begins to queue the buckets that have new holders, and returns false if nothing has changed. */
+    boolean updateView(boolean isOffered, boolean leaves) {
         // A leaver cannot wait for a silent member. Its substitute passes the buckets on.
-        View next = new View(
-                isOffered && !leaves,
-                peers.stream()
-                        .filter(peer -> !peer.isLeaving && !(leaves && peer.isSilent))
-                        .toList());
-        if (next.equals(view)) {
+        List<BucketPeer> holders = peers.stream()
+                .filter(peer -> !peer.isLeaving() && !(leaves && peer.isSilent()))
+                .toList();
+        BucketView next = new BucketView(view.self(), isOffered && !leaves, holders);
+        if (next.equals(view) && leaves == isLeaving) {
             return false;
+        } else if (!isLeaving) { // a leaver keeps comparing with the view that it has left
+            earlierViews.removeIf(earlier -> !isScanning());
+            earlierViews.add(view);
         }
+        isLeaving = leaves;
         view = next;
-        hash = (next.peers.stream().mapToLong(peer -> hash(peer.id)).sum() + (next.hasSelf ? hash(self) : 0)) | 1;
-        for (BucketPeer peer : peers) {
-            peer.owed.addAll(peer.written);
-            peer.written.clear();
-            peer.isSendingOwed = !peer.sending.isEmpty();
-        }
-        table.all(type, now).forEach(this::move);
-        settled = leaves ? settled : next;
+        viewHash = next.hash();
+        peers.forEach(peer -> peer.copies.oweAll());
+        scan = table.snapshot();
+        scanned = 0;
+        firstPass = scan.size();
+        continueScan();
         return true;
     }
 
-    private static long hash(MemberId member) {
-        return Hashes.mix64(Hashes.mix64(member.high()) + member.low());
+    /** Buckets that have refused a command go first, in case the time of a stop runs out. */
+    void continueScan() {
+        for (int left = SLICE; left > 0 && isScanning(); left--) {
+            StoredBucket bucket = scan.get(scanned++);
+            if (scanned <= firstPass && !bucket.wasRefused) {
+                scan.add(bucket);
+            } else if (bucket.type.name().equals(type.name())) {
+                move(bucket);
+            }
+        }
+        if (isScanning()) {
+            timer.tickBy(timer.clock() + SLICE_INTERVAL_NANOS);
+        } else {
+            scan = List.of();
+        }
     }
 
     /** A leaver has little to send: a holder that stays and becomes the owner makes the second copy itself. */
-    private void move(StoredBucket bucket) {
-        Holders before = holders(settled, bucket);
-        Holders after = holders(view, bucket);
-        for (BucketPeer holder : after.peers) {
-            if (!before.hasSelf || !before.peers.contains(holder)) {
-                holder.owed.add(bucket);
-                bucket.isMoving = !isLeaving;
+    private void move(BucketKey key) {
+        for (BucketPeer holder : view.holders(key).peers()) {
+            if (!hasHeld(holder, key)) {
+                StoredBucket bucket = find(key);
+                if (bucket != null) {
+                    holder.copies.owed.add(bucket);
+                    bucket.isMoving = !isLeaving;
+                }
             } else if (isLeaving) {
-                break;
+                return;
             }
         }
     }
 
-    private Holders holders(View among, BucketKey key) {
-        BucketPeer first = null;
-        BucketPeer second = null;
-        long firstRank = Long.MIN_VALUE;
-        long secondRank = Long.MIN_VALUE;
-        for (BucketPeer peer : among.peers) {
-            long rank = key.rank(peer.id);
-            if (rank > firstRank) {
-                second = first;
-                secondRank = firstRank;
-                first = peer;
-                firstRank = rank;
-            } else if (rank > secondRank) {
-                second = peer;
-                secondRank = rank;
-            }
-        }
-        long own = among.hasSelf ? key.rank(self) : Long.MIN_VALUE;
-        if (first == null || own >= firstRank) {
-            return new Holders(first == null ? List.of() : List.of(first), true, true);
-        } else if (own > secondRank) {
-            return new Holders(List.of(first), true, false);
-        }
-        return new Holders(second == null ? List.of(first) : List.of(first, second), false, false);
+    private boolean hasHeld(BucketPeer peer, BucketKey key) {
+        return earlierViews.stream()
+                .map(earlier -> earlier.holders(key))
+                .allMatch(holders -> holders.hasSelf() && holders.peers().contains(peer));
     }
 
-    /** Queues a bucket that this member has changed, and returns the first of its other holders, if any. */
-    @Nullable BucketPeer wrote(BucketKey key, long now) {
-        return queue(key, null, now);
+    @Nullable StoredBucket find(BucketKey key) {
+        return table.get(key, timer.now());
     }
 
-    private @Nullable BucketPeer queue(BucketKey key, @Nullable BucketPeer source, long now) {
-        Holders holders = holders(view, key);
+    /** Queues a changed bucket for its holders, except the one it came from. Returns the first of them, if any. */
+    @Nullable BucketPeer replicate(BucketKey key, @Nullable BucketPeer source) {
+        Holders holders = view.holders(key);
         BucketPeer first = null;
-        for (BucketPeer holder : holders.peers) {
+        for (BucketPeer holder : holders.peers()) {
             if (!holder.equals(source)) {
-                Set<BucketKey> queue = holders.isOwner ? holder.written : holder.owed;
-                if (queue.add(key) && queue.size() > 2 * table.size() + 1_024) {
-                    queue.removeIf(evicted -> table.get(evicted, now) == null);
+                Set<BucketKey> queue = holders.isOwner() ? holder.copies.written : holder.copies.owed;
+                queue.add(key);
+                while (queue.size() > 2 * table.size() + SLICE) { // a silent holder's queue outlives its buckets
+                    BucketKey eldest = queue.iterator().next();
+                    if (queue.remove(eldest) && find(eldest) != null) {
+                        queue.add(eldest);
+                    }
                 }
                 first = first == null ? holder : first;
             }
@@ -146,75 +174,71 @@ final class BucketReplicator {
         return first;
     }
 
-    /**
-     * Merges a peer's copies, and returns whether some are to be passed on.
-     *
-     * @param relays whether the peer may not reach the other holder
-     */
-    boolean merge(List<Item> copies, @Nullable BucketPeer source, boolean relays, long now) {
-        boolean isQueued = false;
+    /** @param relays whether to pass new writes on, because the source may not reach the other holder */
+    void merge(List<Item> copies, @Nullable BucketPeer source, boolean relays) {
         for (Item copy : copies) {
-            if (table.merge(StoredBucket.of(copy, type, now), now) && relays) {
-                isQueued |= queue(copy.key(), source, now) != null;
+            if (table.merge(StoredBucket.of(copy, type, timer.now()), timer.now()) && relays) {
+                replicate(copy.key(), source);
             }
         }
-        return isQueued;
     }
 
     /** Returns this member's copies of some keys. */
-    List<Item> find(List<Item> keys, long now) {
+    List<Item> copiesOf(List<Item> keys) {
         List<Item> copies = new ArrayList<>();
         for (Item key : keys) {
-            StoredBucket bucket = table.get(key.key(), now);
+            StoredBucket bucket = find(key.key());
             if (bucket != null) {
-                copies.add(bucket.toItem(now));
+                copies.add(bucket.toItem(timer.now()));
             }
         }
         return copies;
     }
 
     /** Takes the next copies for a peer. Recent writes come first, so a hand-over does not add to their lag. */
-    List<Item> nextBatch(BucketPeer peer, long now) {
+    List<Item> nextBatch(BucketPeer peer) {
         int limit = maxBytes - BucketMessage.HEADER_BYTES - 16 * (peers.size() + 1);
         int size = Math.min(BATCH_BYTES, limit);
         List<Item> batch = new ArrayList<>();
-        int used = take(peer, peer.written, batch, peer.owed.isEmpty() ? size : size / 2, limit, now);
+        int used = take(peer, peer.copies.written, batch, peer.copies.owed.isEmpty() ? size : size / 2, limit);
         int written = batch.size();
-        take(peer, peer.owed, batch, size - used, limit, now);
-        peer.isSendingOwed = batch.size() > written;
+        take(peer, peer.copies.owed, batch, size - used, limit);
+        peer.copies.isOwedInFlight = batch.size() > written;
         return batch;
     }
 
     /** Returns the bytes taken. A state that exceeds the limit of a request gets no copy. */
-    private int take(BucketPeer peer, Set<BucketKey> queue, List<Item> batch, int room, int limit, long now) {
+    private int take(BucketPeer peer, Set<BucketKey> queue, List<Item> batch, int capacity, int limit) {
         int used = 0;
-        for (Iterator<BucketKey> keys = queue.iterator(); keys.hasNext(); keys.remove()) {
-            StoredBucket bucket = table.get(keys.next(), now);
-            Item item = bucket == null ? null : bucket.toItem(now);
-            if (item != null
-                    && item.size() <= limit
-                    && holders(view, item.key()).peers.contains(peer)) {
-                if (used + item.size() > room && !batch.isEmpty()) {
+        int left = SLICE;
+        for (Iterator<BucketKey> keys = queue.iterator(); keys.hasNext() && left-- > 0; keys.remove()) {
+            StoredBucket bucket = find(keys.next());
+            Item item = bucket == null ? null : bucket.toItem(timer.now());
+            if (item != null && item.size() <= limit && isHolder(peer, item.key())) {
+                if (used + item.size() > capacity && !batch.isEmpty()) {
                     break;
                 }
                 used += item.size();
                 batch.add(item);
-                peer.sending.add(item.key());
+                peer.copies.inFlight.add(item.key());
             }
         }
         return used;
     }
 
-    /** Ends the merge in flight to a peer, and drops the copies that have moved. */
-    void confirmed(BucketPeer peer, boolean hasSameView, long now) {
-        List<BucketKey> sent = List.copyOf(peer.sending);
-        peer.sending.clear();
-        peer.isSendingOwed = false;
-        for (BucketKey key : hasSameView ? sent : List.<BucketKey>of()) {
-            StoredBucket bucket = table.get(key, now);
+    private boolean isHolder(BucketPeer peer, BucketKey key) {
+        return view.holders(key).peers().contains(peer);
+    }
+
+    /** Ends the batch in flight to a peer, and drops the copies that have moved. */
+    void onConfirmed(BucketPeer peer, boolean hasSameView) {
+        List<BucketKey> sent = hasSameView ? List.copyOf(peer.copies.inFlight) : List.of();
+        peer.copies.endBatch(true);
+        for (BucketKey key : sent) {
+            StoredBucket bucket = find(key);
             if (bucket != null && bucket.isMoving) {
-                Holders holders = holders(view, key);
-                if (!holders.hasSelf && holders.peers.stream().noneMatch(holder -> holder.lacks(key))) {
+                Holders holders = view.holders(key);
+                if (!holders.hasSelf() && holders.peers().stream().noneMatch(holder -> holder.copies.contains(key))) {
                     table.remove(key);
                 }
             }
@@ -222,14 +246,12 @@ final class BucketReplicator {
     }
 
     /** Returns how many buckets a holder lacks, or any peer if no holder is left. */
-    long unsent(long now) {
+    long countUnsent() {
         Set<BucketKey> unsent = new HashSet<>();
         for (BucketPeer peer : peers) {
-            for (Set<BucketKey> queue : List.of(peer.written, peer.owed, peer.sending)) {
+            for (Set<BucketKey> queue : List.of(peer.copies.written, peer.copies.owed, peer.copies.inFlight)) {
                 queue.stream()
-                        .filter(key -> table.get(key, now) != null
-                                && (view.peers.isEmpty()
-                                        || holders(view, key).peers.contains(peer)))
+                        .filter(key -> find(key) != null && (view.peers().isEmpty() || isHolder(peer, key)))
                         .forEach(unsent::add);
             }
         }

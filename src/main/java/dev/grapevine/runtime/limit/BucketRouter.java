@@ -4,6 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.internal.Arguments;
 import dev.grapevine.internal.Durations;
 import dev.grapevine.limit.BucketStore;
+import dev.grapevine.membership.Member;
 import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.RemoteFailureException;
 import dev.grapevine.request.Request;
@@ -11,11 +12,10 @@ import dev.grapevine.request.RequestException;
 import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Serving;
 import dev.grapevine.runtime.limit.BucketMessage.Item;
+import dev.grapevine.runtime.limit.BucketMessage.Kind;
 import dev.grapevine.runtime.limit.BucketPeer.Exchange;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,10 +25,10 @@ import reactor.core.publisher.MonoSink;
 import reactor.core.publisher.Sinks;
 
 /**
- * Connects one store's {@link BucketCore} to its callers, its service and a timer. Each input is a step under the lock
- * of the table, on the thread that brings it. The event loop runs only the steps of a built-in operation.
+ * Connects one store's {@link BucketCore} to its callers, its service and a timer. Each input is a step of the
+ * {@link StepQueue} that guards the table. The event loop runs only the steps of a built-in operation.
  */
-final class BucketRouter implements BucketStore {
+final class BucketRouter implements BucketStore, BucketCore.Effects {
 
     private static final Logger log = LoggerFactory.getLogger(BucketRouter.class);
 
@@ -36,34 +36,32 @@ final class BucketRouter implements BucketStore {
     private static final CallOptions OPTIONS = CallOptions.defaults().withTimeout(Duration.ofMinutes(1));
 
     private final BucketNode node;
-    private final BucketScheduler scheduler;
+    private final StepQueue steps;
     private final BucketType type;
+    private final BucketCore core;
     private final RequestService<BucketMessage, byte[]> service;
-    private final Mono<Void> announced;
-    private final Mono<Void> opened;
     private final Sinks.Empty<Void> handedOver = Sinks.empty();
+    private final Mono<Void> opened;
+
+    /** Completes when the other members know that this one holds buckets. */
+    final Mono<Void> announced;
+
     private volatile boolean isOpen;
     private volatile boolean isClosed;
-
-    /** Guards the fields below. */
-    private final Lock lock;
-
-    private final BucketCore core;
     private @Nullable Disposable timer;
     private long timerAt;
 
-    BucketRouter(BucketNode node, BucketScheduler scheduler, BucketType type, BucketTable table, Lock lock) {
+    BucketRouter(BucketNode node, StepQueue steps, BucketType type, BucketTable table) {
         this.node = node;
-        this.scheduler = scheduler;
+        this.steps = steps;
         this.type = type;
-        this.lock = lock;
-        this.core = new BucketCore(node.id(), type, table, node.maxPayloadBytes(), node.now());
+        this.core = new BucketCore(node.id(), type, table, this, node.maxPayloadBytes(), node.now());
         this.service = node.service(type.name(), BucketMessage.CODEC, type.isBuiltIn());
         // Before its initial sync, a member does not know whom to ask for its buckets.
         Mono<Serving> serving = service.serve(Serving.MAX_CONCURRENCY, this::handle);
-        this.announced = once(node.synced().then(serving.cache().then().or(scheduler.delay(BucketCore.TIMEOUT / 2))));
+        this.announced = once(node.synced().then(serving.cache().then().or(node.delay(BucketCore.DEADLINE_NANOS / 2))));
         // Until then it would decide alone. A long initial sync delays only the first calls.
-        this.opened = once(announced.or(scheduler.delay(2 * BucketCore.TIMEOUT)));
+        this.opened = once(announced.or(node.delay(2 * BucketCore.DEADLINE_NANOS)));
     }
 
     /** Errors mean that the node has stopped. */
@@ -72,47 +70,38 @@ final class BucketRouter implements BucketStore {
     }
 
     void start() {
-        announced.doOnSuccess(done -> refresh()).subscribe();
+        if (!isOpen) {
+            announced.doOnSuccess(done -> steps.runOnWorker(step(this::tick))).subscribe();
+        }
+    }
+
+    /** Completes when the other members have what only this one had. Later commands are forwarded. */
+    Mono<Void> leave() {
+        steps.runOnWorker(step(core::leave));
+        return handedOver.asMono();
+    }
+
+    Mono<Long> countUnsent() {
+        return Mono.create(sink -> steps.runOnWorker(step(() -> {
+            long unsent = core.countUnsent();
+            steps.signal(sink, () -> sink.success(unsent));
+        })));
     }
 
     /** Decides all open and later commands here. */
     void close() {
         isClosed = true;
-        refresh();
-    }
-
-    private void refresh() {
-        scheduler.threads.execute(() -> step(core::tick));
-    }
-
-    /** Completes when the other members know that this one holds buckets. */
-    Mono<Void> announced() {
-        return announced;
-    }
-
-    /** Completes when the other members have what only this one had. Later commands are forwarded. */
-    Mono<Void> leave() {
-        step(core::leave);
-        return handedOver.asMono();
-    }
-
-    long unsentBuckets() {
-        lock.lock();
-        try {
-            return core.unsentBuckets();
-        } finally {
-            lock.unlock();
-        }
+        steps.runOnWorker(step(this::tick));
     }
 
     @Override
     public Mono<byte[]> execute(String key, byte[] command) {
-        Item item = new Item(BucketKey.of(type.name(), key), Bytes.wrap(command));
+        List<Item> items =
+                List.of(Item.command(BucketKey.of(type.name(), key), Bytes.wrap(command), BucketCore.DEADLINE_NANOS));
         Mono<byte[]> run = Mono.create(sink -> {
-            BucketCall call = new BucketCall(1, List.of(), true, ended -> end(ended, sink));
+            BucketCall call = new BucketCall(1, List.of(), ended -> steps.signal(ended, () -> end(ended, sink)));
             sink.onCancel(() -> call.isCancelled = true);
-            lock.lock();
-            finish(stepAndUnlock(() -> core.execute(call, item)), call);
+            steps.run(call, step(() -> core.execute(call, items)));
         });
         return Mono.defer(() -> !isOpen && node.expectsPeers()
                 ? opened.publishOn(node.threads()).onErrorComplete().then(run)
@@ -122,23 +111,21 @@ final class BucketRouter implements BucketStore {
     @Override
     public Mono<byte[]> execute(String key, byte[] command, Duration timeout) {
         Arguments.positive(timeout, "timeout");
-        Mono<Void> delay = scheduler.delay(Durations.toNanos(timeout, StoredBucket.FOREVER));
+        Mono<Void> delay = node.delay(Durations.toNanos(timeout, StoredBucket.FOREVER));
         return execute(key, command).timeout(delay.onErrorResume(notRunning -> Mono.never()));
     }
 
     private Mono<byte[]> handle(Request<BucketMessage> request) {
         BucketMessage message = request.value();
         return Mono.create(sink -> {
-            int replies = message.type() == BucketMessage.RUN ? message.items().size() : 1;
-            BucketCall call = new BucketCall(replies, message.excluded(), false, ended -> end(ended, sink));
+            int replies = message.kind() == Kind.RUN ? message.items().size() : 1;
+            BucketCall call = new BucketCall(replies, message.excluded(), ended -> end(ended, sink));
             sink.onCancel(() -> call.isCancelled = true);
-            Runnable input = () -> core.receive(request.sender(), message, call);
-            if (!type.isBuiltIn()) {
-                step(input);
-            } else if (message.excluded().contains(request.sender().id())) {
-                scheduler.threads.execute(() -> step(input)); // a leave scans the table
+            Runnable step = step(() -> core.onRequest(request.sender(), message, call));
+            if (type.isBuiltIn()) {
+                steps.runAlone(step);
             } else {
-                stepFromEventLoop(input);
+                steps.run(null, step);
             }
         });
     }
@@ -151,120 +138,76 @@ final class BucketRouter implements BucketStore {
         }
     }
 
-    private void step(Runnable input) {
-        lock.lock();
-        finish(stepAndUnlock(input), null);
-    }
-
-    /** The event loop neither waits for an application's operation, nor scans the table for a new responder. */
-    private void stepFromEventLoop(Runnable input) {
-        if (type.isBuiltIn() && tryLock()) {
-            if (core.knows(service.responders(), node.members())) {
-                finish(stepAndUnlock(input), null);
-                return;
+    private Runnable step(Runnable input) {
+        return () -> {
+            try {
+                core.advance(service.responders(), isClosed ? List.of() : node.members(), node.now());
+                input.run();
+                core.flush();
+                if (core.isHandedOver()) {
+                    steps.signal(handedOver, handedOver::tryEmitEmpty);
+                }
+            } finally {
+                planTick();
             }
-            lock.unlock();
-        }
-        scheduler.threads.execute(() -> step(input));
-    }
-
-    private boolean tryLock() {
-        try {
-            return lock.tryLock(1, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
-    }
-
-    /** Sends under the lock, which keeps the requests in order. Returns the calls that have ended. */
-    private List<BucketCall> stepAndUnlock(Runnable input) {
-        try {
-            core.advance(service.responders(), isClosed ? List.of() : node.members(), node.now());
-            input.run();
-            BucketCore.Output output = core.takeOutput();
-            planTick();
-            output.sends.forEach(this::send);
-            output.cancellations.forEach(exchange -> exchange.cancellation.run());
-            output.silent.forEach(member -> log.info(
-                    "{} does not answer. Other members decide its keys of {} until it does",
-                    member.name(),
-                    type.name()));
-            if (core.isHandedOver()) {
-                handedOver.tryEmitEmpty();
-            }
-            return output.ended;
-        } finally {
-            lock.unlock();
-        }
+        };
     }
 
     private void planTick() {
-        if (timer == null || core.tickAt() - timerAt < 0) {
-            if (timer != null) {
-                timer.dispose();
-            }
-            timerAt = core.tickAt();
-            timer = node.schedule(() -> stepFromEventLoop(this::tick), Math.max(0, timerAt - node.now()));
+        if (timer == null || core.timer.tickAt() - timerAt < 0) {
+            cancelTimer();
+            timerAt = core.timer.tickAt();
+            Runnable tick = step(this::tick);
+            timer = node.schedule(
+                    type.isBuiltIn() ? () -> steps.runAlone(tick) : () -> steps.runOnWorker(tick),
+                    Math.max(0, timerAt - node.now()));
         }
     }
 
     private void tick() {
-        if (timer != null) {
-            timer.dispose(); // another one, if this tick was already on its way when it was replaced
-        }
-        timer = null;
+        cancelTimer(); // another one, if this tick was already on its way when it was replaced
         core.tick();
     }
 
-    /** A caller may block the thread that it continues on, so only one of them continues on this. */
-    private void finish(List<BucketCall> ended, @Nullable BucketCall here) {
-        BucketCall last = null;
-        for (BucketCall call : ended) {
-            if (call.equals(here)) {
-                last = call;
-            } else if (call.isLocal) {
-                scheduler.threads.add(() -> call.onEnd.accept(call));
-            } else {
-                call.onEnd.accept(call);
-            }
+    private void cancelTimer() {
+        if (timer != null) {
+            timer.dispose();
         }
-        scheduler.threads.flush();
-        if (last != null) {
-            last.onEnd.accept(last);
-        }
-    }
-
-    private void send(Exchange exchange) {
-        Disposable request = service.with(OPTIONS.withMember(exchange.peer.id))
-                .request(exchange.message)
-                .defaultIfEmpty(new byte[0])
-                .<Runnable>map(bytes -> {
-                    if (exchange.message.type() == BucketMessage.RUN) {
-                        return () -> core.decided(exchange, bytes);
-                    }
-                    BucketMessage reply = BucketMessage.CODEC.decode(Bytes.wrap(bytes));
-                    return () -> core.replied(exchange, reply);
-                })
-                .subscribe(
-                        this::onReply, error -> scheduler.threads.execute(() -> step(() -> failed(exchange, error))));
-        exchange.cancellation = request::dispose;
+        timer = null;
     }
 
     /** Replies arrive on a thread for callers, so the first of them needs no further hand-off. */
-    private void onReply(Runnable input) {
-        lock.lock();
-        List<BucketCall> ended = stepAndUnlock(input);
-        finish(ended, ended.isEmpty() ? null : ended.get(0));
+    @Override
+    public void send(Exchange exchange) {
+        Mono<byte[]> reply =
+                service.with(OPTIONS.withMember(exchange.peer.member.id())).request(exchange.message);
+        BucketCall first = exchange.commands.isEmpty() ? null : exchange.commands.get(0).call;
+        Disposable request = node.admitAfterDrain(reply)
+                .defaultIfEmpty(new byte[0])
+                .<Runnable>map(bytes -> {
+                    if (exchange.kind() == Kind.RUN) {
+                        return () -> core.onDecided(exchange, bytes);
+                    }
+                    BucketMessage message = BucketMessage.CODEC.decode(Bytes.wrap(bytes));
+                    return () -> core.onReply(exchange, message);
+                })
+                .subscribe(
+                        input -> steps.run(first, step(input)),
+                        error -> steps.runOnWorker(step(() -> onError(exchange, error))));
+        exchange.cancellation = request::dispose;
     }
 
-    private void failed(Exchange exchange, Throwable error) {
-        if (error instanceof RemoteFailureException) {
-            core.failed(exchange, error);
-        } else if (error instanceof RequestException) {
-            core.lost(exchange);
+    private void onError(Exchange exchange, Throwable error) {
+        if (error instanceof RequestException && !(error instanceof RemoteFailureException)) {
+            core.onLost(exchange);
         } else {
-            core.failed(exchange, null);
+            core.onFailure(exchange, error instanceof RemoteFailureException ? error : null);
         }
+    }
+
+    @Override
+    public void reportSilence(Member member) {
+        String text = "{} does not answer. Other members decide its keys of {} until it does";
+        steps.signal(member, () -> log.info(text, member.name(), type.name())); // an appender may block
     }
 }

@@ -55,17 +55,9 @@ final class BucketTable {
         return bucket == null || bucket.keptUntil() - now <= 0 ? null : bucket;
     }
 
-    /** Returns the buckets of a store, with the refused ones first. */
-    List<StoredBucket> all(BucketType type, long now) {
-        List<StoredBucket> all = new ArrayList<>();
-        for (Map<BucketKey, StoredBucket> segment : List.of(refused, reset, others)) {
-            for (StoredBucket bucket : segment.values()) {
-                if (bucket.type.name().equals(type.name()) && bucket.keptUntil() - now > 0) {
-                    all.add(bucket);
-                }
-            }
-        }
-        return all;
+    /** Returns the buckets of all stores. It copies one array, which is quick at any size. */
+    List<StoredBucket> snapshot() {
+        return new ArrayList<>(heap);
     }
 
     /** One command's access to its bucket. */

@@ -10,9 +10,6 @@ import java.nio.ByteBuffer;
  */
 sealed interface LimitAlgorithm {
 
-    /** A wait that no permit meets, so that the command only reads. */
-    long PEEK = Long.MIN_VALUE / 2;
-
     /** The bucket after a command. Only a window has a count. */
     record Usage(boolean isGranted, long nanosToLive, long count) {
         static Usage of(byte[] reply) {
@@ -33,10 +30,30 @@ sealed interface LimitAlgorithm {
     /** Names the limit: during a deploy, two limits on one bucket would forgive each other's debts. */
     String prefix();
 
-    /** Returns the command that takes permits if they are free within a time. Taking 0 resets the bucket. */
+    /** Returns the command that takes permits if they are free within a time. */
     byte[] take(long permits, long maxWait);
 
-    /** Returns the command that gives a reserved permit back, unless a later one has extended the bucket's life. */
+    /** No permit meets this command's wait, so it only reads. */
+    default byte[] peek() {
+        return take(1, Long.MIN_VALUE / 2);
+    }
+
+    default byte[] reset() {
+        return take(0, 0);
+    }
+
+    private static boolean isReset(long amount) {
+        return amount == 0;
+    }
+
+    private static boolean isGiveBack(long amount) {
+        return amount < 0;
+    }
+
+    /**
+     * Returns the command that gives a reserved permit back, unless a later one has extended the bucket's life. It allows
+     * for a quarter of such an extension, because a bucket that has moved lives longer by its time in flight.
+     */
     byte[] giveBack(long nanosToLive);
 
     long remaining(Usage usage);
@@ -66,7 +83,7 @@ sealed interface LimitAlgorithm {
         private static byte[] apply(BucketStore.Bucket bucket, byte[] command) {
             ByteBuffer in = ByteBuffer.wrap(command);
             long cost = in.getLong();
-            long debt = cost == 0 ? 0 : bucket.nanosToLive() + cost;
+            long debt = isReset(cost) ? 0 : bucket.nanosToLive() + cost;
             boolean isGranted = debt <= in.getLong();
             if (isGranted) {
                 bucket.set(NO_STATE, debt);
@@ -91,7 +108,7 @@ sealed interface LimitAlgorithm {
 
         @Override
         public byte[] giveBack(long nanosToLive) {
-            return longs(-nanosPerPermit, nanosToLive - nanosPerPermit);
+            return longs(-nanosPerPermit, nanosToLive - nanosPerPermit + nanosPerPermit / 4);
         }
 
         @Override
@@ -121,15 +138,15 @@ sealed interface LimitAlgorithm {
             long count = count(bucket);
             long life = bucket.nanosToLive();
             boolean isGranted;
-            if (permits < 0) {
+            if (isGiveBack(permits)) {
                 isGranted = life > window.period && life <= bound;
                 life -= window.used(count) == 1 ? window.period : 0;
             } else {
                 life += life == 0 || window.used(count) + permits > window.limit ? window.period : 0;
-                isGranted = permits == 0 || life - window.period <= bound;
+                isGranted = isReset(permits) || life - window.period <= bound;
             }
             if (isGranted) {
-                bucket.set(longs(count + permits), permits == 0 ? 0 : life);
+                bucket.set(longs(count + permits), isReset(permits) ? 0 : life);
             }
             return longs(isGranted ? 1 : 0, bucket.nanosToLive(), count(bucket));
         }
@@ -161,7 +178,7 @@ sealed interface LimitAlgorithm {
 
         @Override
         public byte[] giveBack(long nanosToLive) {
-            return longs(limit, period, -1, nanosToLive);
+            return longs(limit, period, -1, nanosToLive + period / 4);
         }
 
         @Override
@@ -171,7 +188,8 @@ sealed interface LimitAlgorithm {
 
         @Override
         public long untilFree(Usage usage, long permits) {
-            return Math.max(0, usage.nanosToLive() - (used(usage.count()) + permits > limit ? 0 : period));
+            long laterWindows = (used(usage.count()) + permits - 1) / limit;
+            return Math.max(0, usage.nanosToLive() + (laterWindows - 1) * period);
         }
     }
 }

@@ -1,183 +1,269 @@
 package dev.grapevine.runtime.limit;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import dev.grapevine.internal.Durations;
+import dev.grapevine.limit.RateLimitExceededException;
+import dev.grapevine.runtime.limit.LimitAlgorithm.Usage;
+import dev.grapevine.runtime.support.StoppedErrors;
+import java.time.Duration;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.NavigableSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.LongFunction;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 
 /**
- * A node's callers that wait for permits. Each reserves one, but a permit that falls due goes to its key's first caller.
- * After a cancellation the others thus move up, and the last permit is left over. The owner takes that back only if it is
- * the key's last, since it would otherwise give the same moment to two callers. If not, it is kept for a later caller.
- * Thread-safe.
+ * A node's callers that wait for permits, in one line for each key. Thread-safe.
+ *
+ * <p>A line reserves only the permits that are free within its <b>horizon</b> of at most a second, so a wait that is
+ * abandoned costs the cluster no more. A permit that falls due goes to the first caller. A surplus one is returned if it
+ * is the key's last, and otherwise kept for a later caller. The horizon grows with each permit that another member takes
+ * first, so members take turns whatever their distance to the owner.
  */
 final class PermitQueue {
 
-    /** Limits the callers, and apart from those the spare permits. */
-    static final int MAX_WAITING = 65_536;
+    private static final int MAX_WAITING = 65_536;
+    private static final long NEVER = Long.MAX_VALUE;
 
-    /** @param giveBack given the nanoseconds since the reservation, emits whether the owner has taken the permit back */
-    record Reservation(long waitNanos, LongFunction<Mono<Boolean>> giveBack) {}
+    /** Added to a bucket's capacity, it stays far below {@link StoredBucket#FOREVER}. */
+    private static final long MAX_WAIT_NANOS = Duration.ofDays(3_650).toNanos();
 
-    private record Permit(String key, long number, Reservation reservation, long reservedAt, Disposable.Swap timer) {
+    private static final long MIN_HORIZON_NANOS = MILLISECONDS.toNanos(500);
+    private static final long MAX_HORIZON_NANOS = MILLISECONDS.toNanos(1_000);
 
-        static final Comparator<Permit> ORDER =
-                Comparator.comparingLong(Permit::dueAt).thenComparingLong(Permit::number);
+    /** The growth of a horizon, and the shortest backoff after a refusal. */
+    private static final long STEP_NANOS = MILLISECONDS.toNanos(10);
 
-        long dueAt() {
-            return reservedAt + reservation.waitNanos;
-        }
-    }
+    /** The bucket of one key. */
+    record Source(String id, String limiter, LimitAlgorithm algorithm, Function<byte[], Mono<Usage>> bucket) {}
 
-    /** There are as many permits as callers, once all reservations have been answered. */
-    private static final class Line {
-        final NavigableMap<Long, MonoSink<Void>> callers = new TreeMap<>();
-        final NavigableSet<Permit> permits = new TreeSet<>(Permit.ORDER);
-        final NavigableSet<Permit> spares = new TreeSet<>(Permit.ORDER);
-        int reserving;
-    }
+    private record Caller(long number, long deadline, Duration maxWait, MonoSink<Void> sink) {}
 
-    private final BucketScheduler scheduler;
-    private final Map<String, Line> lines = new HashMap<>();
-    private long lastNumber;
+    /** @param expiresAt when the bucket would be full, if this were its last permit */
+    private record Permit(long number, long dueAt, long expiresAt, boolean isReturnable) {}
+
+    private final BucketNode node;
+    private final StepQueue steps;
+    private final AtomicLong numbers = new AtomicLong();
+    private final AtomicInteger openReturns = new AtomicInteger();
+    private final Map<String, Line> lines = new LinkedHashMap<>();
     private int waiting;
-    private int spares;
 
-    PermitQueue(BucketScheduler scheduler) {
-        this.scheduler = scheduler;
+    PermitQueue(BucketNode node, StepQueue steps) {
+        this.node = node;
+        this.steps = steps;
     }
 
-    Mono<Void> await(String key, long maxWait, Mono<Reservation> reservation) {
+    Mono<Void> await(Source source, Duration maxWait) {
         return Mono.create(sink -> {
-            long number;
-            boolean hasSpare;
-            synchronized (this) {
-                if (waiting == MAX_WAITING) {
-                    throw new IllegalStateException("Cannot wait for a permit: " + MAX_WAITING
-                            + " callers are waiting on this node. Limit their concurrency");
-                }
-                waiting++;
-                number = ++lastNumber;
-                Line line = line(key);
-                line.callers.put(number, sink);
-                hasSpare = !line.spares.isEmpty() && line.spares.first().dueAt() - scheduler.now() <= maxWait;
-                if (hasSpare) {
-                    line.permits.add(line.spares.pollFirst());
-                    spares--;
-                } else {
-                    line.reserving++;
-                }
-            }
-            sink.onCancel(() -> update(key, line -> number, cancelled -> {}));
-            if (!hasSpare) {
-                reservation.subscribe(
-                        reserved -> reserved(key, number, reserved), error -> refused(key, number, error));
-            }
+            long deadline = node.now() + Durations.toNanos(maxWait, MAX_WAIT_NANOS);
+            Caller caller = new Caller(numbers.incrementAndGet(), deadline, maxWait, sink);
+            steps.run(sink, step(source, line -> line.add(caller)));
+            sink.onCancel(() -> steps.run(null, step(source, line -> line.remove(caller))));
         });
     }
 
-    private Line line(String key) {
-        return lines.computeIfAbsent(key, first -> new Line());
+    /** Fails the callers, and returns their permits. */
+    void endWaits() {
+        openReturns.incrementAndGet();
+        steps.runOnWorker(() -> {
+            for (Line line : List.copyOf(lines.values())) {
+                line.failAll(StoppedErrors::create);
+                line.update();
+            }
+            openReturns.decrementAndGet();
+        });
     }
 
-    private void reserved(String key, long number, Reservation reservation) {
-        Permit permit = new Permit(key, number, reservation, scheduler.now(), Disposables.swap());
-        update(
-                key,
-                line -> {
-                    line.reserving--;
-                    if (reservation.waitNanos == 0 && line.permits.isEmpty() && line.callers.containsKey(number)) {
-                        permit.timer.dispose();
-                        return number;
-                    }
-                    line.permits.add(permit);
-                    return null;
-                },
-                MonoSink::success);
-        if (!permit.timer.isDisposed()) {
-            permit.timer.update(scheduler
-                    .delay(reservation.waitNanos)
-                    .subscribe(null, stopped -> due(permit, stopped), () -> due(permit, null)));
+    boolean hasOpenReturns() {
+        return openReturns.get() > 0;
+    }
+
+    private Runnable step(Source source, Consumer<Line> change) {
+        return () -> {
+            Line line = lines.computeIfAbsent(source.id, first -> new Line(source));
+            change.accept(line);
+            line.update();
+        };
+    }
+
+    private final class Line {
+
+        private final Source source;
+        private final Disposable.Swap timer = Disposables.swap();
+
+        /** There is a permit or an open request for each admitted caller, and none for the queued ones behind them. */
+        private final NavigableSet<Caller> admitted = new TreeSet<>(Comparator.comparingLong(Caller::number));
+
+        private final NavigableSet<Caller> queued = new TreeSet<>(admitted.comparator());
+        private final NavigableSet<Permit> permits =
+                new TreeSet<>(Comparator.comparingLong(Permit::dueAt).thenComparingLong(Permit::number));
+
+        /**
+         * How many more requests it may send, and how many after the next poll. That is one after a refusal, and then
+         * doubles, so that other members get their share of a window.
+         */
+        private long allowance = Long.MAX_VALUE;
+
+        private long nextAllowance;
+        private int requests;
+        private long horizon = MIN_HORIZON_NANOS;
+        private long pollAt;
+        private Usage refusal = new Usage(false, 0, 0);
+        private long refusedAt;
+        private long nextFreeAt = node.now();
+
+        Line(Source source) {
+            this.source = source;
         }
-    }
 
-    /** The caller may already have had an earlier permit. The last in line then lacks one. */
-    private void refused(String key, long number, Throwable error) {
-        update(
-                key,
-                line -> {
-                    line.reserving--;
-                    if (line.permits.size() + line.reserving >= line.callers.size()) {
-                        return null;
-                    }
-                    return line.callers.containsKey(number) ? Long.valueOf(number) : line.callers.lastKey();
-                },
-                caller -> caller.error(error));
-    }
-
-    private void due(Permit permit, @Nullable Throwable error) {
-        permit.timer.dispose(); // it may be on its way to the owner
-        update(
-                permit.key,
-                line -> {
-                    spares -= line.spares.remove(permit) ? 1 : 0;
-                    return line.permits.remove(permit) ? line.callers.firstKey() : null;
-                },
-                caller -> {
-                    if (error == null) {
-                        caller.success();
-                    } else {
-                        caller.error(error);
-                    }
-                });
-    }
-
-    private interface Change {
-        /** Returns the number of the caller whose wait has ended, if any. */
-        @Nullable Long apply(Line line);
-    }
-
-    /** Changes a line under the lock, and then signals the caller and offers a surplus permit to its owner. */
-    private void update(String key, Change change, Consumer<MonoSink<Void>> signal) {
-        MonoSink<Void> caller;
-        Permit surplus;
-        synchronized (this) {
-            Line line = line(key);
-            Long number = change.apply(line);
-            caller = number == null ? null : line.callers.remove(number);
-            waiting -= caller == null ? 0 : 1;
-            surplus = line.permits.size() > line.callers.size() ? line.permits.pollLast() : null;
-            if (line.callers.isEmpty() && line.spares.isEmpty() && line.reserving == 0) {
-                lines.remove(key);
+        void add(Caller caller) {
+            queued.add(caller);
+            if (nextAllowance == 1) { // a poll shows whether its wait is within its bound
+                pollAt = refusedAt + STEP_NANOS;
+            }
+            if (++waiting > MAX_WAITING) {
+                String cause = MAX_WAITING + " callers are waiting on this node. Limit their concurrency";
+                fail(caller, new IllegalStateException("Cannot wait for a permit: " + cause));
             }
         }
-        if (surplus != null) {
-            surplus.reservation
-                    .giveBack
-                    .apply(scheduler.now() - surplus.reservedAt)
-                    .subscribe(isReturned -> offered(surplus, isReturned));
-        }
-        if (caller != null) {
-            signal.accept(caller);
-        }
-    }
 
-    private synchronized void offered(Permit permit, boolean isReturned) {
-        if (isReturned || spares == MAX_WAITING || permit.timer.isDisposed()) {
-            permit.timer.dispose();
-        } else {
-            line(permit.key).spares.add(permit);
-            spares++;
+        boolean remove(Caller caller) {
+            boolean wasWaiting = admitted.remove(caller) || queued.remove(caller);
+            waiting -= wasWaiting ? 1 : 0;
+            return wasWaiting;
+        }
+
+        private void fail(Caller caller, RuntimeException error) {
+            if (remove(caller)) {
+                steps.signal(caller.sink, () -> caller.sink.error(error));
+            }
+        }
+
+        void failAll(Supplier<RuntimeException> error) {
+            List.copyOf(admitted).forEach(caller -> fail(caller, error.get()));
+            List.copyOf(queued).forEach(caller -> fail(caller, error.get()));
+        }
+
+        /** Returns whether a caller can wait so long, and otherwise fails it. */
+        private boolean checkWait(Caller caller, long nanos) {
+            boolean isInTime = nanos <= Math.max(0, caller.deadline - node.now());
+            if (!isInTime) {
+                fail(caller, new RateLimitExceededException(source.limiter, Duration.ofNanos(nanos), caller.maxWait));
+            }
+            return isInTime;
+        }
+
+        void update() {
+            long now = node.now();
+            allowance = allowance == 0 && requests == 0 && now - pollAt >= 0 ? nextAllowance : allowance;
+            while (!queued.isEmpty() && (admitted.size() < permits.size() || allowance > 0)) {
+                admit(queued.first(), now);
+            }
+            while (permits.size() > admitted.size() && permits.last().isReturnable) {
+                giveBack(permits.last(), now);
+            }
+            while (!permits.isEmpty() && now - permits.first().dueAt >= 0) {
+                permits.pollFirst();
+                Caller caller = admitted.isEmpty() ? null : admitted.first();
+                if (caller != null && remove(caller)) {
+                    steps.signal(caller.sink, caller.sink::success);
+                }
+            }
+            planTimer(now);
+            if (queued.isEmpty() && permits.isEmpty() && requests == 0) {
+                lines.remove(source.id);
+            }
+        }
+
+        private void planTimer(long now) {
+            long delay = Math.min(
+                    permits.isEmpty() ? NEVER : permits.first().dueAt - now,
+                    queued.isEmpty() || requests > 0 ? NEVER : pollAt - now);
+            Runnable wake = () -> steps.runOnWorker(step(source, line -> {}));
+            timer.update(delay == NEVER ? null : node.schedule(wake, delay));
+            if (delay != NEVER && timer.get() == null) {
+                failAll(() -> new IllegalStateException("Cannot wait for a permit: the node is not running"));
+                permits.clear();
+            }
+        }
+
+        private void admit(Caller caller, long now) {
+            queued.remove(caller);
+            admitted.add(caller);
+            if (admitted.size() <= permits.size()) {
+                Permit spare =
+                        permits.stream().skip(admitted.size() - 1L).findFirst().orElseThrow();
+                checkWait(caller, spare.dueAt - now);
+                return;
+            }
+            requests++;
+            allowance--;
+            source.bucket
+                    .apply(source.algorithm.take(1, Math.max(0, Math.min(horizon, caller.deadline - now))))
+                    .subscribe(usage -> steps.run(caller.sink, step(source, line -> onReply(caller, usage))));
+        }
+
+        private void onReply(Caller caller, Usage usage) {
+            long now = node.now();
+            requests--;
+            if (usage.isGranted()) {
+                long dueAt = now + source.algorithm.untilFree(usage, 0);
+                permits.add(new Permit(numbers.incrementAndGet(), dueAt, now + usage.nanosToLive(), true));
+                horizon = MIN_HORIZON_NANOS;
+            } else {
+                checkWait(caller, source.algorithm.untilFree(usage, 1));
+                refusal = usage;
+                refusedAt = now;
+                allowance = 0;
+                nextAllowance = 0;
+            }
+            while (admitted.size() > permits.size() + requests) {
+                queued.add(admitted.pollLast());
+            }
+            if (allowance == 0 && requests == 0) {
+                pollAt = now + Math.max(STEP_NANOS, nextAllowance == 0 ? backOff(now) : 0);
+                nextAllowance = Math.max(1, 2 * nextAllowance);
+            }
+        }
+
+        /** Fails the callers that cannot be served in time even if no other member competes, and returns the backoff. */
+        private long backOff(long now) {
+            int position = 1;
+            for (Caller caller : List.copyOf(queued)) {
+                long wait = source.algorithm.untilFree(refusal, position) - (now - refusedAt);
+                position += checkWait(caller, wait) ? 1 : 0;
+            }
+            long freeAt = refusedAt + source.algorithm.untilFree(refusal, 1);
+            boolean hasLostTurn = Math.abs(freeAt - nextFreeAt) > STEP_NANOS;
+            if (hasLostTurn) {
+                nextFreeAt = freeAt;
+                horizon = Math.min(horizon + STEP_NANOS, MAX_HORIZON_NANOS);
+            }
+            // The member that has won may still return its permit.
+            return Math.min(freeAt - horizon - now, hasLostTurn ? MAX_HORIZON_NANOS : NEVER);
+        }
+
+        private void giveBack(Permit permit, long now) {
+            permits.remove(permit);
+            openReturns.incrementAndGet();
+            Permit kept = new Permit(permit.number, permit.dueAt, permit.expiresAt, false);
+            source.bucket
+                    .apply(source.algorithm.giveBack(permit.expiresAt - now))
+                    .doOnTerminate(openReturns::decrementAndGet)
+                    .filter(usage -> !usage.isGranted() && node.now() - permit.dueAt < 0)
+                    .subscribe(refused -> steps.run(null, step(source, line -> line.permits.add(kept))));
         }
     }
 }

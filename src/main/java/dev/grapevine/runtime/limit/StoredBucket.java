@@ -3,6 +3,7 @@ package dev.grapevine.runtime.limit;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.runtime.limit.BucketMessage.Item;
 import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
 
 /**
  * One copy of a key's state, and the rule that picks one of two copies.
@@ -18,12 +19,12 @@ final class StoredBucket extends BucketKey {
     static final long FOREVER = Long.MAX_VALUE / 4;
 
     /** Times travel as durations, so a copy expires later by its time in flight. Smaller differences mean nothing. */
-    private static final long SKEW_NANOS = 1_000_000_000L;
+    private static final long SKEW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** The bounds of the time for which a reset is remembered, the upper one for states that never expire. */
-    private static final long MIN_RESET_NANOS = 60 * SKEW_NANOS;
+    private static final long MIN_RESET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private static final long ENDLESS_RESET_NANOS = 24 * 60 * MIN_RESET_NANOS;
+    private static final long ENDLESS_RESET_NANOS = TimeUnit.DAYS.toNanos(1);
 
     final BucketType type;
     final byte[] state;

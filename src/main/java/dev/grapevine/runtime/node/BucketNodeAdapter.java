@@ -9,6 +9,7 @@ import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.request.RequestService;
+import dev.grapevine.runtime.call.LocalHandlers;
 import dev.grapevine.runtime.limit.BucketNode;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
+import reactor.util.context.Context;
 
 /** Connects the buckets of rate limits to a node. */
 @NullMarked
@@ -49,6 +51,13 @@ public record BucketNodeAdapter(NodeComponents node, Mono<Void> synced) implemen
             node.calls().handlers().runOnEventLoop(name);
         }
         return node.calls().service(name, requests, Codecs.byteArray(), GrapevineTracing.NONE);
+    }
+
+    @Override
+    public Mono<byte[]> admitAfterDrain(Mono<byte[]> request) {
+        return node.status().lifecycle().hasReached(Phase.HANDING_OVER)
+                ? request.contextWrite(Context.of(LocalHandlers.NEEDED_UNTIL_STOP, true))
+                : request;
     }
 
     @Override

@@ -237,12 +237,14 @@ public final class NodeShutdown {
                 .then();
     }
 
-    /** Releases the leases and jobs, so that the others need not wait for them to expire. */
+    /** Releases the leases, jobs and reserved permits, so that the others need not wait for them to expire. */
     private Mono<Void> releaseWork() {
         lifecycle.enter(Phase.HANDING_OVER);
         summary.interrupted(leases.abort(), "calls under leases");
         calls.jobs().release();
+        buckets.releasePermits();
         return Mono.when(
+                await(Cutoff.RELEASE, USERS_LIMIT, buckets::hasReleasedPermits),
                 await(Cutoff.RELEASE, USERS_LIMIT, leases::isIdle),
                 await(Cutoff.RELEASE, RELEASE_LIMIT, calls.jobs()::isReleased).doOnSuccess(none -> {
                     long jobs = calls.queueStats().stream()

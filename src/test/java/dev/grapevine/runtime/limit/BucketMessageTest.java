@@ -29,7 +29,7 @@ class BucketMessageTest {
     @Test
     void aMergeKeepsItsLayoutAndIgnoresFurtherBytes() {
         Item item = new Item(new BucketKey(3, 4), 5, true, Bytes.utf8("a"), 6, 7, 8);
-        BucketMessage message = new BucketMessage(BucketMessage.MERGE, EXCLUDED, List.of(item), 9, false);
+        BucketMessage message = new BucketMessage(BucketMessage.Kind.COPY, EXCLUDED, List.of(item), 9, false);
 
         assertThat(BucketMessage.CODEC.encode(message)).isEqualTo(hex(HEAD + TAIL));
         assertThat(BucketMessage.CODEC.decode(hex(HEAD + TAIL + " ff"))).isEqualTo(message);

@@ -54,7 +54,7 @@ class BucketTableTest {
     }
 
     private static long remaining(BucketTable table, LimitAlgorithm limit, long now) {
-        return limit.remaining(run(table, limit, 0, limit.take(1, LimitAlgorithm.PEEK), now));
+        return limit.remaining(run(table, limit, 0, limit.peek(), now));
     }
 
     private static void copy(BucketTable from, BucketTable to, long sentAt, long now) {
@@ -117,7 +117,7 @@ class BucketTableTest {
 
         for (int key = 1; key < 2 * BUCKETS; key++) {
             acquire(key, HOUR, 0);
-            run(table, TOKENS, key, TOKENS.take(0, 0), 0);
+            run(table, TOKENS, key, TOKENS.reset(), 0);
         }
 
         assertThat(evictions).isZero();
