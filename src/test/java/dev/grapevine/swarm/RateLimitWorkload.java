@@ -13,12 +13,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import reactor.core.publisher.Mono;
 
 /**
  * Takes permits of limits that never refill, so that a verdict's remainder numbers its permit. A number may be granted
- * twice only if a member failed just after its first grant. Keys take turns at a token bucket, a window and a store.
+ * twice if a member failed just after its first grant, and once more for each instance that is starved or has a bad
+ * link. Keys take turns at a token bucket, a window and a store.
  */
 @NullMarked
 final class RateLimitWorkload extends Workload {
@@ -36,6 +38,9 @@ final class RateLimitWorkload extends Workload {
     /** The time in which the others notice a silent end, and restore the second copies. */
     private static final long DETECTION = 12_000;
 
+    /** A call's deadline, and the lateness of a timer. */
+    private static final long DEADLINE = 1_010;
+
     private record Grant(Instance caller, long began, long at) {}
 
     private record Permit(int key, long number) {}
@@ -43,6 +48,8 @@ final class RateLimitWorkload extends Workload {
     private record Reset(int key, Grant call) {}
 
     private final Map<Permit, Grant> grants = new HashMap<>();
+    private final Map<Permit, Long> firstGrants = new HashMap<>();
+    private final Map<Permit, Integer> repeats = new HashMap<>();
     private final int[] calls = new int[KEYS];
     private final List<Reset> resets = new ArrayList<>();
     private int lastKey = KEYS;
@@ -107,13 +114,24 @@ final class RateLimitWorkload extends Workload {
         Grant earlier = grants.put(permit, grant);
         Grant first = earlier == null ? grant : earlier;
         long since = Math.min(first.began, grant.began);
+        long firstSince = firstGrants.merge(permit, since, Math::min);
+        int repeated = repeats.merge(permit, earlier == null ? 0 : 1, Integer::sum);
+        audit.check(
+                "a limiter answers by its deadline",
+                grant.at - grant.began <= DEADLINE,
+                () -> grant + " took too long",
+                unless("its caller was paused or starved", () -> grant.caller.pauses.entrySet().stream()
+                        .anyMatch(pause -> pause.getKey() <= grant.at && grant.began <= pause.getValue() + LAG)));
         audit.check(
                 PROMISE,
                 earlier == null,
-                () -> permit + " went to " + first + " and to " + grant,
+                () -> permit + " went to " + first + " and to " + grant + ", in repetition " + repeated,
                 unless("a member failed just after the grant", () -> failedJustAfter(first) || failedJustAfter(grant)),
-                unlessCutOffSince(since),
-                unless("a starved member answered and copied too late", () -> timeline.had(Fault.Kind.STARVE, since)),
+                unless("a broken link", () -> timeline.hadBrokenLinkSince(since)),
+                unless("once for each slow instance", () -> repeated <= maxRepeatsSince(firstSince)),
+                unless(
+                        "a pause in partial-view mode",
+                        () -> run.hasPartialViews() && timeline.had(Fault.Kind.PAUSE, since)),
                 unless("gossip had yet to spread a new limiter", () -> wasNew(first) && wasNew(grant)),
                 unless("its caller was rejoining", () -> wasRejoining(first) || wasRejoining(grant)),
                 unless("its caller had slept through a start", () -> hadMissedStart(first) || hadMissedStart(grant)),
@@ -124,6 +142,15 @@ final class RateLimitWorkload extends Workload {
                 permit.number <= calls[permit.key],
                 () -> permit + " went to " + grant + " after " + calls[permit.key] + " calls",
                 timeline.unlessFaultSince(0));
+    }
+
+    /** A change of members makes a slow instance hand over its copy, after which it can start a full bucket again. */
+    private long maxRepeatsSince(long since) {
+        long changes = timeline.instances.stream()
+                .flatMap(instance -> Stream.of(instance.readyAt, instance.leftAt))
+                .filter(at -> since - PROMPT <= at && at <= now())
+                .count();
+        return timeline.slowInstancesSince(since) * (1 + changes);
     }
 
     /** The reply of a paused owner can still be on its way, so the failure may precede the end of the call. */
@@ -187,13 +214,6 @@ final class RateLimitWorkload extends Workload {
                                                 || timeline.hadNetworkFault(now(), now())),
                                 unlessBothCopiesFailedSince(reset.call.began),
                                 unless("its caller was stopping", () -> !caller.makesCalls))));
-    }
-
-    private Waiver unlessCutOffSince(long since) {
-        return unless(
-                "a network fault",
-                () -> timeline.hadNetworkFault(since, now())
-                        || (run.hasPartialViews() && !timeline.isConnectedSince(since)));
     }
 
     private record Downtime(Instance instance, long from, long to) {}

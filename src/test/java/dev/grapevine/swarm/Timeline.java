@@ -33,6 +33,10 @@ final class Timeline {
             return separates() && kind != Fault.Kind.PAUSE && kind != Fault.Kind.STARVE;
         }
 
+        boolean slowsHost() {
+            return kind == Fault.Kind.LOSSY_LINK || kind == Fault.Kind.THIN_LINK || kind == Fault.Kind.STARVE;
+        }
+
         boolean separates() {
             return kind != Fault.Kind.FULL_DISK && kind != Fault.Kind.KILL;
         }
@@ -111,6 +115,21 @@ final class Timeline {
         return during(from, now())
                 .anyMatch(outage ->
                         outage.kind == Fault.Kind.STARVE && outage.affects.test(instance.host, instance.host));
+    }
+
+    /** Returns how many instances have been starved, or had a lossy or thin link. */
+    long slowInstancesSince(long from) {
+        return instances.stream()
+                .filter(instance -> instance.exitedAt >= from
+                        && during(from, now())
+                                .anyMatch(outage ->
+                                        outage.slowsHost() && outage.affects.test(instance.host, instance.host)))
+                .count();
+    }
+
+    /** Like {@link #hadNetworkFault}, but a link that is merely lossy or thin does not count. */
+    boolean hadBrokenLinkSince(long from) {
+        return during(from, now()).anyMatch(outage -> outage.isOfNetwork() && !outage.slowsHost());
     }
 
     boolean hadFullDisk(int host) {
