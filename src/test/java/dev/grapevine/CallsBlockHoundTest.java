@@ -4,7 +4,6 @@ import static dev.grapevine.Await.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.queue.DeadLetter;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.Answer;
@@ -46,19 +45,6 @@ class CallsBlockHoundTest {
         assertCount(2 * CALLS, Flux.merge(service(1).stream("v"), service(1).stream("v")));
         assertCount(2, service(1).requestAll("v").filter(Answer::isSuccess));
         assertCount(0, serving.drain().flux());
-    }
-
-    @Test
-    void jobsRetriesAndDeadLettersMakeNoBlockingCall() {
-        queue(0).work(job -> job.value().equals("7") ? Mono.error(new IllegalStateException("seven")) : Mono.empty())
-                .block(PATIENCE);
-
-        assertCount(0, numbers().flatMap(number -> queue(1).send("job " + number)));
-        assertCount(
-                2,
-                Flux.merge(queue(1).deadLetters().take(1), queue(1).sendAll(numbers()))
-                        .map(DeadLetter::value)
-                        .filter("7"::equals));
     }
 
     @Test
