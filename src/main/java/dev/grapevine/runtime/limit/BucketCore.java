@@ -122,7 +122,7 @@ final class BucketCore {
         responders.forEach(member -> current.put(member.id(), member)); // the latest epoch is last
         current.remove(self);
         List<BucketPeer> gone = new ArrayList<>(peers.values());
-        gone.removeAll(current.values().stream().map(this::peerOf).toList());
+        gone.removeIf(peer -> current.containsKey(peer.member.id()) && peerOf(current.get(peer.member.id())) != null);
         peers.values().removeAll(gone);
         current.forEach((id, member) -> peers.computeIfAbsent(id, first -> new BucketPeer(member, timer)));
         updateView(replicator.isLeaving());

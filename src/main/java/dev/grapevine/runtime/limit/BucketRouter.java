@@ -145,7 +145,7 @@ final class BucketRouter implements BucketStore, BucketCore.Effects {
                 input.run();
                 core.flush();
                 if (core.isHandedOver()) {
-                    steps.signal(handedOver, handedOver::tryEmitEmpty);
+                    handedOver.tryEmitEmpty();
                 }
             } finally {
                 planTick();

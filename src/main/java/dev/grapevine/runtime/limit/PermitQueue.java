@@ -145,7 +145,7 @@ final class PermitQueue {
             return wasWaiting;
         }
 
-        private void fail(Caller caller, RuntimeException error) {
+        private void fail(Caller caller, Throwable error) {
             if (remove(caller)) {
                 steps.signal(caller.sink, () -> caller.sink.error(error));
             }
@@ -212,12 +212,13 @@ final class PermitQueue {
             allowance--;
             source.bucket
                     .apply(source.algorithm.take(1, Math.max(0, Math.min(horizon, caller.deadline - now))))
-                    .subscribe(usage -> steps.run(caller.sink, step(source, line -> onReply(caller, usage))));
+                    .subscribe(
+                            usage -> endRequest(caller, () -> onReply(caller, usage)),
+                            error -> endRequest(caller, () -> fail(caller, error)));
         }
 
         private void onReply(Caller caller, Usage usage) {
             long now = node.now();
-            requests--;
             if (usage.isGranted()) {
                 long dueAt = now + source.algorithm.untilFree(usage, 0);
                 permits.add(new Permit(numbers.incrementAndGet(), dueAt, now + usage.nanosToLive(), true));
@@ -229,13 +230,21 @@ final class PermitQueue {
                 allowance = 0;
                 nextAllowance = 0;
             }
-            while (admitted.size() > permits.size() + requests) {
-                queued.add(admitted.pollLast());
-            }
-            if (allowance == 0 && requests == 0) {
-                pollAt = now + Math.max(STEP_NANOS, nextAllowance == 0 ? backOff(now) : 0);
-                nextAllowance = Math.max(1, 2 * nextAllowance);
-            }
+        }
+
+        private void endRequest(Caller caller, Runnable result) {
+            steps.run(caller.sink, step(source, line -> {
+                requests--;
+                result.run();
+                while (admitted.size() > permits.size() + requests) {
+                    queued.add(admitted.pollLast());
+                }
+                if (allowance == 0 && requests == 0) {
+                    long now = node.now();
+                    pollAt = now + Math.max(STEP_NANOS, nextAllowance == 0 ? backOff(now) : 0);
+                    nextAllowance = Math.max(1, 2 * nextAllowance);
+                }
+            }));
         }
 
         /** Fails the callers that cannot be served in time even if no other member competes, and returns the backoff. */
@@ -261,6 +270,7 @@ final class PermitQueue {
             Permit kept = new Permit(permit.number, permit.dueAt, permit.expiresAt, false);
             source.bucket
                     .apply(source.algorithm.giveBack(permit.expiresAt - now))
+                    .onErrorComplete()
                     .doOnTerminate(openReturns::decrementAndGet)
                     .filter(usage -> !usage.isGranted() && node.now() - permit.dueAt < 0)
                     .subscribe(refused -> steps.run(null, step(source, line -> line.permits.add(kept))));
