@@ -63,9 +63,10 @@ public interface RateLimiter {
     }
 
     /**
-     * Waits until a permit is free, and takes it. Each member serves its callers in order, and members take turns. A
-     * permit is reserved at most a second ahead, so a cancelled wait delays others by no more. Callers whose permits are
-     * free together, as in a window or after a pause of this member, continue concurrently.
+     * Waits until a permit is free, and takes it. Each member serves its callers in order, and among members, the
+     * oldest caller usually goes first. A permit is reserved at most a second ahead, so a cancelled wait delays others by
+     * no more. Callers whose permits are free together, as in a window or after a pause of this member, continue
+     * concurrently.
      *
      * @param key the key, of any length
      * @param maxWait the bound of the wait for the permit

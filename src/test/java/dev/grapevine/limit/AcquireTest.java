@@ -61,7 +61,7 @@ class AcquireTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void membersTakeTurnsAtTheRateAndServeTheirCallersInOrder(boolean isWindow) {
+    void callersAreServedAtTheRateAndInOrderOnEachMember(boolean isWindow) {
         openOnePerSecond(isWindow);
 
         IntStream.range(0, 20).forEach(caller -> acquire(caller, caller % 3));
@@ -69,7 +69,6 @@ class AcquireTest {
 
         assertThat(served.values())
                 .containsExactlyElementsOf(LongStream.range(0, 20).boxed().toList());
-        served.forEach((caller, second) -> assertThat(second).isBetween(caller - 2L, caller + 2L));
         for (int member : List.of(0, 1, 2)) {
             assertThat(served.keySet().stream().filter(caller -> caller % 3 == member))
                     .isSorted();
@@ -162,14 +161,46 @@ class AcquireTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
-    void aLongQueueOnOneMemberDoesNotTakeAWholeWindowFromAnother(int member) {
+    void aLaterBatchOnAnotherMemberDoesNotTakeACallersPlaceInAWindow(int member) {
         open(RateLimit.perWindow(100, ofSeconds(10)));
-        IntStream.range(0, 400).forEach(caller -> acquire(caller, member));
+        IntStream.range(0, 101).forEach(caller -> acquire(caller, member));
+        cluster.advance(ofSeconds(1));
 
-        acquire(400, (member + 1) % 3);
+        IntStream.range(101, 400).forEach(caller -> acquire(caller, (member + 1) % 3));
         cluster.advance(ofSeconds(7));
 
-        assertThat(served).hasSize(200).containsEntry(400, 10L);
+        assertThat(served).hasSize(200).containsEntry(100, 10L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aBatchThatFitsItsBoundIsNotDisplacedByLaterCallersOfOtherMembers(int member) {
+        open(RateLimit.of(10, ofSeconds(1)).withBurst(1));
+        var batch = Flux.range(0, 590)
+                .flatMap(call -> limiters.get(member).acquire("key"), 590)
+                .then()
+                .toFuture();
+
+        for (int caller = 0; caller < 300; caller++) {
+            cluster.advance(ofMillis(190));
+            acquire(caller, (member + 1 + caller % 2) % 3);
+        }
+
+        assertThat(batch).isCompleted();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aWaitOfExactlyOnePeriodMeetsTheDefaultBound(int member) {
+        open(RateLimit.perWindow(10, Duration.ofMinutes(1)));
+
+        cluster.await(
+                Flux.range(0, 50)
+                        .flatMap(call -> limiters.get(member).acquire("key"), 10)
+                        .then(),
+                ofSeconds(241));
+
+        assertThat(cluster.time().minus(start)).isGreaterThanOrEqualTo(ofSeconds(240));
     }
 
     @Test
@@ -187,7 +218,7 @@ class AcquireTest {
     }
 
     @Test
-    void aCallerThatOtherMembersDelayFailsWithinItsBound() {
+    void aCallerBehindOtherMembersQueuesFailsWithinItsBound() {
         openOnePerSecond(false);
         IntStream.range(0, 20).forEach(caller -> acquire(caller, 0));
         Flux<Void> callers = Flux.range(0, 5).flatMap(call -> limiters.get(1).acquire("key", ofSeconds(6)));

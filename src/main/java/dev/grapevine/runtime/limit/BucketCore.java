@@ -166,6 +166,10 @@ final class BucketCore {
                 && peers.values().stream().allMatch(peer -> peer.isSilent() || peer.isSynced());
     }
 
+    boolean allHaveHorizons() {
+        return peers.values().stream().allMatch(BucketPeer::hasHorizon);
+    }
+
     long countUnsent() {
         return replicator.countUnsent();
     }

@@ -1,7 +1,6 @@
 package dev.grapevine.runtime.limit;
 
 import dev.grapevine.internal.Arguments;
-import dev.grapevine.limit.BucketStore;
 import dev.grapevine.limit.RateLimit;
 import dev.grapevine.limit.RateLimitExceededException;
 import dev.grapevine.limit.RateLimiter;
@@ -16,7 +15,7 @@ final class BucketLimiter implements RateLimiter {
 
     private static final Duration DEFAULT_WAIT = Duration.ofMinutes(1);
 
-    private final BucketStore store;
+    private final BucketRouter store;
     private final PermitQueue queue;
     private final GrapevineObserver observer;
     private final String name;
@@ -24,7 +23,7 @@ final class BucketLimiter implements RateLimiter {
     private final LimitAlgorithm algorithm;
     private final String prefix;
 
-    BucketLimiter(BucketStore store, PermitQueue queue, String name, RateLimit limit, GrapevineObserver observer) {
+    BucketLimiter(BucketRouter store, PermitQueue queue, String name, RateLimit limit, GrapevineObserver observer) {
         this.store = store;
         this.queue = queue;
         this.observer = observer;
@@ -63,7 +62,9 @@ final class BucketLimiter implements RateLimiter {
         Arguments.check(
                 !Objects.requireNonNull(maxWait, "maxWait").isNegative(), "maxWait must not be negative", maxWait);
         String id = algorithm.type().name() + "/" + prefix + Objects.requireNonNull(key, "key");
-        return queue.await(new PermitQueue.Source(id, name, algorithm, command -> execute(key, command)), maxWait)
+        var source = new PermitQueue.Source(
+                id, name, algorithm, command -> execute(key, command), () -> store.allHaveHorizons);
+        return queue.await(source, maxWait)
                 .doOnSuccess(none -> observer.permitsRequested(name, true))
                 .doOnError(RateLimitExceededException.class, refused -> observer.permitsRequested(name, false));
     }

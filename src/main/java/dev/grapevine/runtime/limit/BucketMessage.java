@@ -14,8 +14,10 @@ import java.util.List;
  * @param excluded the members that decide no keys in the sender's eyes: the silent ones, and itself if it is leaving
  * @param view the hash of the sender's {@link BucketView}
  * @param isComplete whether the sender owes the receiver no buckets
+ * @param hasHorizon whether the sender's {@link PermitQueue} limits its reservations, which that of 0.8.0 does not
  */
-record BucketMessage(Kind kind, List<MemberId> excluded, List<Item> items, long view, boolean isComplete) {
+record BucketMessage(
+        Kind kind, List<MemberId> excluded, List<Item> items, long view, boolean isComplete, boolean hasHorizon) {
 
     /** On the wire, two kinds share a type if only one of them has items. */
     enum Kind {
@@ -110,6 +112,7 @@ record BucketMessage(Kind kind, List<MemberId> excluded, List<Item> items, long 
                 message.items.forEach(item ->
                         out.putLong(item.resetNanos).putLong(item.generation).putLong(item.stamp));
             }
+            out.put((byte) (message.hasHorizon ? 1 : 0));
             return Bytes.wrap(out.array(), 0, out.position());
         }
 
@@ -136,7 +139,8 @@ record BucketMessage(Kind kind, List<MemberId> excluded, List<Item> items, long 
             if (!in.hasRemaining() || in.get() != VERSION) {
                 throw new IllegalArgumentException("Unknown version of a bucket message");
             }
-            BucketMessage message = new BucketMessage(kind, excluded, items, in.getLong(), in.get() != 0);
+            long view = in.getLong();
+            boolean isComplete = in.get() != 0;
             if (kind == Kind.COPY) {
                 items.replaceAll(item -> new Item(
                         item.key,
@@ -147,7 +151,7 @@ record BucketMessage(Kind kind, List<MemberId> excluded, List<Item> items, long 
                         in.getLong(),
                         in.getLong()));
             }
-            return message;
+            return new BucketMessage(kind, excluded, items, view, isComplete, in.hasRemaining() && in.get() != 0);
         }
     };
 }

@@ -21,8 +21,8 @@ final class BucketReplicator {
     /** Small enough that a thin link delivers a batch well within the timeout. */
     private static final int BATCH_BYTES = 32 << 10;
 
-    /** The buckets that one step examines, in about a millisecond. */
-    private static final int SLICE = 2_048;
+    /** The buckets that one step examines, in less than a millisecond. */
+    private static final int SLICE = 512;
 
     /** Between two slices, sockets have their turn. */
     static final long SLICE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -145,9 +145,13 @@ final class BucketReplicator {
     }
 
     private boolean hasHeld(BucketPeer peer, BucketKey key) {
-        return earlierViews.stream()
-                .map(earlier -> earlier.holders(key))
-                .allMatch(holders -> holders.hasSelf() && holders.peers().contains(peer));
+        for (BucketView earlier : earlierViews) {
+            Holders holders = earlier.holders(key);
+            if (!holders.hasSelf() || !holders.peers().contains(peer)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     @Nullable StoredBucket find(BucketKey key) {

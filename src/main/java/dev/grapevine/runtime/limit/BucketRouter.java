@@ -46,6 +46,9 @@ final class BucketRouter implements BucketStore, BucketCore.Effects {
     /** Completes when the other members know that this one holds buckets. */
     final Mono<Void> announced;
 
+    /** False while a member of 0.8.0 serves the store. */
+    volatile boolean allHaveHorizons = true;
+
     private volatile boolean isOpen;
     private volatile boolean isClosed;
     private @Nullable Disposable timer;
@@ -158,15 +161,17 @@ final class BucketRouter implements BucketStore, BucketCore.Effects {
             cancelTimer();
             timerAt = core.timer.tickAt();
             Runnable tick = step(this::tick);
+            // The delay counts from the end of this step, and is never 0, so that a scan lets the sockets run.
             timer = node.schedule(
                     type.isBuiltIn() ? () -> steps.runAlone(tick) : () -> steps.runOnWorker(tick),
-                    Math.max(0, timerAt - node.now()));
+                    Math.max(1, timerAt - core.timer.now()));
         }
     }
 
     private void tick() {
         cancelTimer(); // another one, if this tick was already on its way when it was replaced
         core.tick();
+        allHaveHorizons = core.allHaveHorizons();
     }
 
     private void cancelTimer() {

@@ -62,7 +62,7 @@ public final class BucketRuntime {
         return open(new BucketType("grapevine.limits." + name, operation, false));
     }
 
-    private BucketStore open(BucketType type) {
+    private BucketRouter open(BucketType type) {
         // Of two routers that are created concurrently, only the one in the map is started.
         BucketRouter router = stores.computeIfAbsent(type.name(), first -> new BucketRouter(node, steps, type, table));
         router.start();

@@ -148,6 +148,7 @@ final class BucketSender {
                 excluded.add(peer.member.id());
             }
         }
-        return new BucketMessage(kind, excluded, items, replicator.viewHash(), to != null && !replicator.owes(to));
+        boolean isComplete = to != null && !replicator.owes(to);
+        return new BucketMessage(kind, excluded, items, replicator.viewHash(), isComplete, true);
     }
 }

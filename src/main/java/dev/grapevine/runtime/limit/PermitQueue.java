@@ -15,9 +15,11 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.publisher.Mono;
@@ -28,8 +30,8 @@ import reactor.core.publisher.MonoSink;
  *
  * <p>A line reserves only the permits that are free within its <b>horizon</b> of at most a second, so a wait that is
  * abandoned costs the cluster no more. A permit that falls due goes to the first caller. A surplus one is returned if it
- * is the key's last, and otherwise kept for a later caller. The horizon grows with each permit that another member takes
- * first, so members take turns whatever their distance to the owner.
+ * is the key's last, and otherwise kept for a later caller. The horizon grows with the caller's age, so the oldest
+ * caller of the cluster usually reserves first. Members of 0.8.0 have no horizon, so beside them a line has none either.
  */
 final class PermitQueue {
 
@@ -42,13 +44,43 @@ final class PermitQueue {
     private static final long MIN_HORIZON_NANOS = MILLISECONDS.toNanos(500);
     private static final long MAX_HORIZON_NANOS = MILLISECONDS.toNanos(1_000);
 
-    /** The growth of a horizon, and the shortest backoff after a refusal. */
-    private static final long STEP_NANOS = MILLISECONDS.toNanos(10);
+    /** The growth of a horizon when the caller's age doubles. It reaches its maximum after about 40 minutes. */
+    private static final long HORIZON_STEP_NANOS = MILLISECONDS.toNanos(28);
+
+    private static final long MIN_BACKOFF_NANOS = MILLISECONDS.toNanos(10);
+    private static final long MAX_TOLERANCE_NANOS = MILLISECONDS.toNanos(250);
 
     /** The bucket of one key. */
-    record Source(String id, String limiter, LimitAlgorithm algorithm, Function<byte[], Mono<Usage>> bucket) {}
+    record Source(
+            String id,
+            String limiter,
+            LimitAlgorithm algorithm,
+            Function<byte[], Mono<Usage>> bucket,
+            BooleanSupplier allHaveHorizons) {}
 
-    private record Caller(long number, long deadline, Duration maxWait, MonoSink<Void> sink) {}
+    private static final class Caller {
+        final long number;
+        final long arrivedAt;
+        final Duration maxWait;
+        final MonoSink<Void> sink;
+
+        /** Its bound counts from the first refusal, since the time for an answer is no wait for a permit. */
+        @Nullable Long refusedAt;
+
+        Caller(long number, long arrivedAt, Duration maxWait, MonoSink<Void> sink) {
+            this.number = number;
+            this.arrivedAt = arrivedAt;
+            this.maxWait = maxWait;
+            this.sink = sink;
+        }
+
+        /** Later answers take time too, so a wait that just fits gets a tolerance. */
+        long nanosLeft(long now) {
+            long bound = Durations.toNanos(maxWait, MAX_WAIT_NANOS);
+            long overdue = refusedAt == null ? 0 : now - refusedAt - Math.min(bound / 20, MAX_TOLERANCE_NANOS);
+            return Math.max(0, bound - Math.max(0, overdue));
+        }
+    }
 
     /** @param expiresAt when the bucket would be full, if this were its last permit */
     private record Permit(long number, long dueAt, long expiresAt, boolean isReturnable) {}
@@ -67,8 +99,7 @@ final class PermitQueue {
 
     Mono<Void> await(Source source, Duration maxWait) {
         return Mono.create(sink -> {
-            long deadline = node.now() + Durations.toNanos(maxWait, MAX_WAIT_NANOS);
-            Caller caller = new Caller(numbers.incrementAndGet(), deadline, maxWait, sink);
+            Caller caller = new Caller(numbers.incrementAndGet(), node.now(), maxWait, sink);
             steps.run(sink, step(source, line -> line.add(caller)));
             sink.onCancel(() -> steps.run(null, step(source, line -> line.remove(caller))));
         });
@@ -104,24 +135,20 @@ final class PermitQueue {
         private final Disposable.Swap timer = Disposables.swap();
 
         /** There is a permit or an open request for each admitted caller, and none for the queued ones behind them. */
-        private final NavigableSet<Caller> admitted = new TreeSet<>(Comparator.comparingLong(Caller::number));
+        private final NavigableSet<Caller> admitted = new TreeSet<>(Comparator.comparingLong(caller -> caller.number));
 
         private final NavigableSet<Caller> queued = new TreeSet<>(admitted.comparator());
         private final NavigableSet<Permit> permits =
                 new TreeSet<>(Comparator.comparingLong(Permit::dueAt).thenComparingLong(Permit::number));
 
-        /**
-         * How many more requests it may send, and how many after the next poll. That is one after a refusal, and then
-         * doubles, so that other members get their share of a window.
-         */
+        /** How many more requests this round may send. After a refusal, the next round gets twice this one's grants. */
         private long allowance = Long.MAX_VALUE;
 
-        private long nextAllowance;
+        private long grants;
         private int requests;
-        private long horizon = MIN_HORIZON_NANOS;
+        private @Nullable Usage refusal;
+        private long roundEndedAt;
         private long pollAt;
-        private Usage refusal = new Usage(false, 0, 0);
-        private long refusedAt;
         private long nextFreeAt = node.now();
 
         Line(Source source) {
@@ -130,9 +157,7 @@ final class PermitQueue {
 
         void add(Caller caller) {
             queued.add(caller);
-            if (nextAllowance == 1) { // a poll shows whether its wait is within its bound
-                pollAt = refusedAt + STEP_NANOS;
-            }
+            pollAt = roundEndedAt + MIN_BACKOFF_NANOS; // a poll shows whether its wait is within its bound
             if (++waiting > MAX_WAITING) {
                 String cause = MAX_WAITING + " callers are waiting on this node. Limit their concurrency";
                 fail(caller, new IllegalStateException("Cannot wait for a permit: " + cause));
@@ -158,7 +183,9 @@ final class PermitQueue {
 
         /** Returns whether a caller can wait so long, and otherwise fails it. */
         private boolean checkWait(Caller caller, long nanos) {
-            boolean isInTime = nanos <= Math.max(0, caller.deadline - node.now());
+            long now = node.now();
+            caller.refusedAt = caller.refusedAt == null ? now : caller.refusedAt;
+            boolean isInTime = nanos <= caller.nanosLeft(now);
             if (!isInTime) {
                 fail(caller, new RateLimitExceededException(source.limiter, Duration.ofNanos(nanos), caller.maxWait));
             }
@@ -167,7 +194,11 @@ final class PermitQueue {
 
         void update() {
             long now = node.now();
-            allowance = allowance == 0 && requests == 0 && now - pollAt >= 0 ? nextAllowance : allowance;
+            if (allowance == 0 && requests == 0 && now - pollAt >= 0) {
+                allowance = 1 + 2 * grants;
+                grants = 0;
+                refusal = null;
+            }
             while (!queued.isEmpty() && (admitted.size() < permits.size() || allowance > 0)) {
                 admit(queued.first(), now);
             }
@@ -211,7 +242,7 @@ final class PermitQueue {
             requests++;
             allowance--;
             source.bucket
-                    .apply(source.algorithm.take(1, Math.max(0, Math.min(horizon, caller.deadline - now))))
+                    .apply(source.algorithm.take(1, Math.min(horizon(caller, now), caller.nanosLeft(now))))
                     .subscribe(
                             usage -> endRequest(caller, () -> onReply(caller, usage)),
                             error -> endRequest(caller, () -> fail(caller, error)));
@@ -222,13 +253,11 @@ final class PermitQueue {
             if (usage.isGranted()) {
                 long dueAt = now + source.algorithm.untilFree(usage, 0);
                 permits.add(new Permit(numbers.incrementAndGet(), dueAt, now + usage.nanosToLive(), true));
-                horizon = MIN_HORIZON_NANOS;
+                grants++;
             } else {
                 checkWait(caller, source.algorithm.untilFree(usage, 1));
                 refusal = usage;
-                refusedAt = now;
                 allowance = 0;
-                nextAllowance = 0;
             }
         }
 
@@ -240,28 +269,30 @@ final class PermitQueue {
                     queued.add(admitted.pollLast());
                 }
                 if (allowance == 0 && requests == 0) {
-                    long now = node.now();
-                    pollAt = now + Math.max(STEP_NANOS, nextAllowance == 0 ? backOff(now) : 0);
-                    nextAllowance = Math.max(1, 2 * nextAllowance);
+                    roundEndedAt = node.now();
+                    pollAt = roundEndedAt + Math.max(MIN_BACKOFF_NANOS, refusal == null ? 0 : backOff(refusal));
                 }
             }));
         }
 
         /** Fails the callers that cannot be served in time even if no other member competes, and returns the backoff. */
-        private long backOff(long now) {
+        private long backOff(Usage usage) {
             int position = 1;
             for (Caller caller : List.copyOf(queued)) {
-                long wait = source.algorithm.untilFree(refusal, position) - (now - refusedAt);
-                position += checkWait(caller, wait) ? 1 : 0;
+                position += checkWait(caller, source.algorithm.untilFree(usage, position)) ? 1 : 0;
             }
-            long freeAt = refusedAt + source.algorithm.untilFree(refusal, 1);
-            boolean hasLostTurn = Math.abs(freeAt - nextFreeAt) > STEP_NANOS;
-            if (hasLostTurn) {
-                nextFreeAt = freeAt;
-                horizon = Math.min(horizon + STEP_NANOS, MAX_HORIZON_NANOS);
-            }
-            // The member that has won may still return its permit.
-            return Math.min(freeAt - horizon - now, hasLostTurn ? MAX_HORIZON_NANOS : NEVER);
+            long wait = source.algorithm.untilFree(usage, 1);
+            boolean isJustTaken = Math.abs(roundEndedAt + wait - nextFreeAt) > MIN_BACKOFF_NANOS;
+            nextFreeAt = roundEndedAt + wait;
+            long backoff = queued.isEmpty() ? 0 : wait - horizon(queued.first(), roundEndedAt);
+            return isJustTaken ? Math.min(backoff, MAX_HORIZON_NANOS) : backoff; // that permit may still be returned
+        }
+
+        private long horizon(Caller caller, long now) {
+            double age = Math.max(now - caller.arrivedAt, nextFreeAt - caller.arrivedAt);
+            long growth = (long) (HORIZON_STEP_NANOS * StrictMath.log1p(age / MIN_BACKOFF_NANOS) / StrictMath.log(2));
+            boolean isLimited = source.allHaveHorizons.getAsBoolean();
+            return isLimited ? Math.min(MIN_HORIZON_NANOS + growth, MAX_HORIZON_NANOS) : MAX_WAIT_NANOS;
         }
 
         private void giveBack(Permit permit, long now) {

@@ -97,7 +97,7 @@ class BucketCoreTest implements BucketCore.Effects {
     }
 
     private void receive(Kind kind, List<MemberId> excluded, boolean isComplete) {
-        BucketMessage request = new BucketMessage(kind, excluded, List.of(), 1, isComplete);
+        BucketMessage request = new BucketMessage(kind, excluded, List.of(), 1, isComplete, true);
         step(() -> core.onRequest(peer, request, new BucketCall(1, excluded, call -> {})));
     }
 
@@ -111,8 +111,8 @@ class BucketCoreTest implements BucketCore.Effects {
     }
 
     private void confirm(Exchange exchange) {
-        step(() ->
-                core.onReply(exchange, new BucketMessage(COPY, List.of(), List.of(), exchange.message.view(), true)));
+        step(() -> core.onReply(
+                exchange, new BucketMessage(COPY, List.of(), List.of(), exchange.message.view(), true, true)));
     }
 
     private void sync() {
@@ -296,13 +296,26 @@ class BucketCoreTest implements BucketCore.Effects {
         responders = members;
         step(core::tick);
         assertThat(expect(SYNC, 0).message.isComplete()).isFalse();
-        pass(200);
+        pass(800);
         long unsent = core.countUnsent();
         pass(1);
-        assertThat(core.countUnsent() - unsent).isEqualTo(2_048);
-        pass(200);
+        assertThat(core.countUnsent() - unsent).isEqualTo(512);
+        pass(400);
 
         assertThat(core.countUnsent()).isEqualTo(300_000);
+    }
+
+    @Test
+    void aPeerWithoutAHorizonCountsUntilItIsGone() {
+        step(core::tick);
+        Exchange sync = expect(SYNC, 0);
+        assertThat(core.allHaveHorizons()).isTrue();
+
+        step(() -> core.onReply(sync, new BucketMessage(COPY, List.of(), List.of(), 1, true, false)));
+        assertThat(core.allHaveHorizons()).isFalse();
+        core.advance(members.subList(0, 1), members.subList(0, 1), now);
+
+        assertThat(core.allHaveHorizons()).isTrue();
     }
 
     @Test
