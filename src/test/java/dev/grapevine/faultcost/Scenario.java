@@ -16,9 +16,15 @@ record Scenario(Topology topology, Fault fault) {
                 .toList();
     }
 
-    /** In a small cluster, every call depends on the lossy link, and its figures vary widely between seeds. */
+    /** One scenario of each cluster varies so widely between seeds that a median of few would trip the check by chance. */
     int seeds() {
-        return fault == Fault.LOSSY_LINK && topology.members <= 3 ? 3 * topology.seeds : topology.seeds;
+        Fault noisiest =
+                switch (topology) {
+                    case TWO, THREE -> Fault.LOSSY_LINK;
+                    case MESH -> Fault.LOSS;
+                    case PARTIAL_VIEW -> Fault.FIREWALL;
+                };
+        return fault == noisiest ? 3 * topology.seeds : topology.seeds;
     }
 
     @Override
