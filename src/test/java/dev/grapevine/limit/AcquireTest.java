@@ -200,7 +200,7 @@ class AcquireTest {
                         .then(),
                 ofSeconds(241));
 
-        assertThat(cluster.time().minus(start)).isGreaterThanOrEqualTo(ofSeconds(240));
+        assertThat(cluster.time().minus(start)).isGreaterThanOrEqualTo(Duration.ofMinutes(4));
     }
 
     @Test
