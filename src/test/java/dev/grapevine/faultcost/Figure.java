@@ -4,9 +4,9 @@ import org.jspecify.annotations.NullMarked;
 
 /** One number of a row. Times are milliseconds, and less is always better. */
 @NullMarked
-record Figure(Column column, Measure measure) {
+public record Figure(Column column, Measure measure) {
 
-    enum Column {
+    public enum Column {
         MESSAGES("messages"),
         WRITES("writes"),
         READ_YOUR_WRITES("read-your-writes"),
@@ -29,7 +29,7 @@ record Figure(Column column, Measure measure) {
         }
     }
 
-    enum Measure {
+    public enum Measure {
         /** The allowance covers one more retransmission by TCP. */
         SLOWEST(500),
         /** Shows a delay of many calls that is no longer than the first call's. */

@@ -3,6 +3,7 @@ package dev.grapevine.swarm;
 import static dev.grapevine.swarm.Audit.unless;
 
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.faultcost.Figure.Column;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.simulation.SimulationRandom;
@@ -21,7 +22,7 @@ final class ExpiryWorkload extends Workload {
     private int keys;
 
     ExpiryWorkload(SwarmRun run) {
-        super(run);
+        super(run, Column.WRITES);
     }
 
     @Override

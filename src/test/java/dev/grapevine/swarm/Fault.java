@@ -3,8 +3,28 @@ package dev.grapevine.swarm;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A fault that hits some hosts at a time and lasts for a duration, both in milliseconds. */
-record Fault(Kind kind, long at, long duration, List<Integer> hosts) {
+/**
+ * A fault that hits some hosts at a time and lasts for a duration, both in milliseconds. An aimed fault waits from that
+ * time for its target, and its hosts count from the target's: 0 is the target itself.
+ */
+record Fault(Kind kind, long at, long duration, Aim aim, List<Integer> hosts) {
+
+    /** The moments at which an instance matters. */
+    enum Aim {
+        NONE,
+        /** Its call is in flight. */
+        CALLER,
+        /** Its call has just completed. */
+        FINISHER,
+        /** It holds a lease, or works for another member. */
+        HOLDER,
+        LEAVER,
+        JOINER
+    }
+
+    Fault withHosts(List<Integer> others) {
+        return new Fault(kind, at, duration, aim, others);
+    }
 
     enum Kind {
         /** Replaces the hosts' instances one by one, beside one more instance. The duration is unused. */
@@ -37,13 +57,13 @@ record Fault(Kind kind, long at, long duration, List<Integer> hosts) {
         /** This kind and the next step the hosts' wall clocks by one of {@link Clocks#ERRORS}, and later correct them. */
         FAST_CLOCK,
         SLOW_CLOCK,
-        /** Each task on the hosts takes 2 to 128 ms, depending on the duration. {@link Plan} draws this kind separately. */
+        /** Each task on the hosts takes 2 to 128 ms, depending on the duration. Mixed plans draw this kind separately. */
         STARVE
     }
 
     @Override
     public String toString() {
         String list = hosts.stream().map(String::valueOf).collect(Collectors.joining(", "));
-        return ".fault(" + kind + ", " + at + ", " + duration + ", " + list + ")";
+        return ".fault(" + kind + ", " + at + ", " + duration + ", " + (aim == Aim.NONE ? "" : aim + ", ") + list + ")";
     }
 }

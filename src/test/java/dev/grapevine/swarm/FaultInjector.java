@@ -5,17 +5,22 @@ import static dev.grapevine.swarm.Audit.unless;
 import dev.grapevine.Grapevine;
 import dev.grapevine.simulation.Partition;
 import dev.grapevine.simulation.SimulatedCluster;
+import dev.grapevine.simulation.SimulationRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Plays the platform: starts and ends the instances, and breaks their network and disks. */
 final class FaultInjector {
+
+    /** An aimed fault that finds no target within this time strikes a random host. */
+    private static final long MAX_AIMING = 3_000;
 
     private final SwarmRun run;
     private final SimulatedCluster cluster;
@@ -34,8 +39,30 @@ final class FaultInjector {
     /** Completes when all faults have ended, and each regular host has an instance again. */
     Mono<Void> play() {
         return Flux.fromIterable(run.plan.faults())
-                .flatMap(fault -> delay(fault.at()).then(Mono.defer(() -> inject(fault))))
+                .flatMap(fault -> delay(fault.at()).then(aim(fault)).flatMap(this::inject))
                 .then();
+    }
+
+    /** Waits for the target, and then for up to a round trip, so that the fault meets any step of an operation. */
+    private Mono<Fault> aim(Fault fault) {
+        if (fault.aim() == Fault.Aim.NONE) {
+            return Mono.just(fault);
+        }
+        SimulationRandom random = SimulationRandom.derive(run.plan.seed(), "aim" + fault.at());
+        Duration lag = Duration.ofNanos(random.nextLong(random.nextInt(4) > 0 ? 5_000_000 : 100_000_000));
+        return run.targets(fault.aim())
+                .map(target -> target.host)
+                .filter(host -> host != spare)
+                .skip(fault.aim() == Fault.Aim.LEAVER || fault.aim() == Fault.Aim.JOINER ? random.nextInt(2) : 0)
+                .next()
+                .or(delay(MAX_AIMING).thenReturn(random.nextInt(spare)))
+                .doOnSubscribe(aiming -> run.burstAfter(0))
+                .delayElement(lag, cluster.scheduler())
+                .doOnNext(target -> LongStream.of(0, Math.max(0, fault.duration() - SwarmRun.BURST_LEAD))
+                        .forEach(run::burstAfter))
+                .map(target -> fault.withHosts(fault.hosts().stream()
+                        .map(offset -> (target + offset) % spare)
+                        .toList()));
     }
 
     private Mono<?> inject(Fault fault) {
@@ -65,7 +92,7 @@ final class FaultInjector {
             case STARVE -> hosts.flatMap(host -> starve(host, fault.duration())).then();
             case FAST_CLOCK, SLOW_CLOCK -> stepClocks(fault);
             case UNRELIABLE_FRAMES -> {
-                timeline.add(fault.kind(), fault.duration(), (a, b) -> true);
+                timeline.add(fault.kind(), fault.duration(), host -> true, (a, b) -> true);
                 cluster.faults().loss(0.03).duplication(0.03).reordering(0.03);
                 yield delay(fault.duration())
                         .doOnNext(
@@ -76,7 +103,7 @@ final class FaultInjector {
 
     /** Counts as a pause, because a task may wait in the queue for as long as the fault lasts. */
     private Mono<?> starve(int host, long duration) {
-        timeline.add(Fault.Kind.STARVE, duration, (a, b) -> a == host || b == host);
+        timeline.add(Fault.Kind.STARVE, duration, host);
         return current(host)
                 .doOnNext(instance -> {
                     instance.pausedUntil = Math.max(instance.pausedUntil, timeline.now() + duration);
@@ -108,6 +135,9 @@ final class FaultInjector {
         timeline.add(
                 fault.kind(),
                 fault.duration(),
+                host -> from.size() == 1
+                        ? one.contains(host) || other.contains(host)
+                        : 2 * (one.contains(host) ? one.size() : spare - one.size()) <= spare,
                 (a, b) -> run.hasPartialViews()
                         || (one.contains(a) && other.contains(b))
                         || (one.contains(b) && other.contains(a)));
@@ -116,7 +146,7 @@ final class FaultInjector {
 
     private Mono<?> impair(int host, Fault fault) {
         long duration = fault.kind() == Fault.Kind.FORGET_CONNECTIONS ? 0 : fault.duration();
-        timeline.add(fault.kind(), duration, (a, b) -> a == host || b == host);
+        timeline.add(fault.kind(), duration, host);
         Mono<Long> end = delay(duration);
         switch (fault.kind()) {
             case FULL_DISK -> {
@@ -176,11 +206,12 @@ final class FaultInjector {
         if (instance.leftAt == Instance.NEVER) {
             instance.leftAt = timeline.now();
             Grapevine node = instance.node;
+            run.offer(Fault.Aim.LEAVER, instance);
             instance.delay(0)
                     .then(node.start())
                     .then(instance.delay(1)) // the simulator fails if a stop overtakes its own call of start()
                     .then(lastRequests > 0 ? node.leave().then(instance.delay(lastRequests)) : Mono.empty())
-                    .doOnSuccess(done -> instance.makesCalls = false)
+                    .doOnSuccess(done -> run.makeLastCalls(instance))
                     .then(node.stop())
                     .then(instance.delay(1)) // for the results of the last calls, which a real stop awaits
                     .subscribe(done -> stopped(instance, timeline.now() - instance.leftAt - lastRequests), run::fail);
@@ -214,7 +245,7 @@ final class FaultInjector {
     private void kill(Instance instance, Fault.Kind kind) {
         instance.wasKilled = true;
         instance.leftAt = Math.min(instance.leftAt, timeline.now());
-        timeline.add(Fault.Kind.KILL, 0, (a, b) -> false);
+        timeline.add(Fault.Kind.KILL, 0, instance.host);
         long unsynced = kind == Fault.Kind.POWER_CUT ? 1_500 : 50;
         long stored =
                 instance.pausedUntil + unsynced >= timeline.now() ? instance.startedAt : timeline.now() - unsynced;

@@ -1,5 +1,7 @@
 package dev.grapevine.swarm;
 
+import java.util.List;
+
 /** What the application of a {@link Plan} uses, and the settings that differ from the defaults. */
 enum Feature {
     TOPICS,
@@ -10,7 +12,7 @@ enum Feature {
     JOBS,
     LEASES,
     LARGE_PAYLOADS,
-    /** Also selects {@code majority()} for leases, and adds confirmed writes to maps. */
+    /** Also selects {@code majority()} for leases. */
     EXPECTED_MEMBERS,
     ONE_SEED,
     ZONES,
@@ -31,5 +33,31 @@ enum Feature {
     SMALL_BUFFERS,
     LATEST_READS,
     HIBERNATE_CACHE,
-    RATE_LIMITS
+    RATE_LIMITS,
+    /** With {@link #EXPECTED_MEMBERS}. */
+    CONFIRMED_WRITES,
+    CAUSAL_TOPICS,
+    BROWSER_STREAMS,
+    SESSIONS,
+    SPRING_CACHES,
+    /** Instances call more often, and until the moment that they stop. */
+    BUSY;
+
+    /** The features that have a workload. */
+    static final List<Feature> WORKLOADS = List.of(
+            TOPICS,
+            BACKPRESSURE,
+            MAPS,
+            TTL,
+            REQUESTS,
+            JOBS,
+            LEASES,
+            LATEST_READS,
+            HIBERNATE_CACHE,
+            RATE_LIMITS,
+            CONFIRMED_WRITES,
+            CAUSAL_TOPICS,
+            BROWSER_STREAMS,
+            SESSIONS,
+            SPRING_CACHES);
 }

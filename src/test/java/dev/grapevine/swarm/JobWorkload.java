@@ -3,6 +3,7 @@ package dev.grapevine.swarm;
 import static dev.grapevine.swarm.Audit.unless;
 
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.faultcost.Figure.Column;
 import dev.grapevine.queue.DeadJob;
 import dev.grapevine.queue.JobOptions;
 import dev.grapevine.queue.QueueOptions;
@@ -55,7 +56,7 @@ final class JobWorkload extends Workload {
     private final Map<Ticket, Instance> runningKeyed = new LinkedHashMap<>();
 
     JobWorkload(SwarmRun run) {
-        super(run);
+        super(run, Column.JOBS);
     }
 
     @Override

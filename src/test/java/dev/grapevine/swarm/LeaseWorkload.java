@@ -2,6 +2,7 @@ package dev.grapevine.swarm;
 
 import static dev.grapevine.swarm.Audit.unless;
 
+import dev.grapevine.faultcost.Figure.Column;
 import dev.grapevine.lease.Lease;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.lease.Schedule;
@@ -41,7 +42,7 @@ final class LeaseWorkload extends Workload {
     private long lastRunAt;
 
     LeaseWorkload(SwarmRun run) {
-        super(run);
+        super(run, Column.LOCKS);
     }
 
     @Override

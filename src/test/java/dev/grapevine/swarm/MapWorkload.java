@@ -3,6 +3,7 @@ package dev.grapevine.swarm;
 import static dev.grapevine.swarm.Audit.unless;
 
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.faultcost.Figure.Column;
 import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
@@ -30,7 +31,7 @@ final class MapWorkload extends Workload {
     private int attemptedAdditions;
 
     MapWorkload(SwarmRun run) {
-        super(run);
+        super(run, Column.WRITES);
     }
 
     @Override
@@ -92,7 +93,7 @@ final class MapWorkload extends Workload {
                         map(instance).put(key, payload(keys, random)).doOnSuccess(done -> {
                             puts.add(new Write(key, instance, now()));
                             if (instance.leftAt > now()) {
-                                expectEverywhere("a write arrives promptly", key, reader -> has(reader, key));
+                                expectEverywhere("a write arrives promptly", instance, key, reader -> has(reader, key));
                             }
                         }));
             case 2 -> remove(instance, "key-" + random.nextInt(keys));

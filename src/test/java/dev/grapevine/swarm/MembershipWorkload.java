@@ -2,6 +2,7 @@ package dev.grapevine.swarm;
 
 import static dev.grapevine.swarm.Audit.unless;
 
+import dev.grapevine.faultcost.Figure.Column;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.simulation.SimulationRandom;
 import dev.grapevine.swarm.Audit.Waiver;
@@ -24,7 +25,7 @@ final class MembershipWorkload extends Workload {
     private long mostPresent;
 
     MembershipWorkload(SwarmRun run) {
-        super(run);
+        super(run, Column.REMOVAL);
         Flux.interval(Duration.ofMillis(250), run.cluster.scheduler()).subscribe(tick -> sample(), run::fail);
     }
 

@@ -2,6 +2,7 @@ package dev.grapevine.swarm;
 
 import static dev.grapevine.swarm.Audit.unless;
 
+import dev.grapevine.faultcost.Figure.Column;
 import dev.grapevine.limit.BucketStore;
 import dev.grapevine.limit.RateLimit;
 import dev.grapevine.limit.RateLimiter;
@@ -55,7 +56,7 @@ final class RateLimitWorkload extends Workload {
     private int lastKey = KEYS;
 
     RateLimitWorkload(SwarmRun run) {
-        super(run);
+        super(run, Column.LIMITER);
     }
 
     @Override

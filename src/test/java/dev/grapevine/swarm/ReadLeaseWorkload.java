@@ -1,5 +1,6 @@
 package dev.grapevine.swarm;
 
+import dev.grapevine.faultcost.Figure.Column;
 import dev.grapevine.simulation.SimulationRandom;
 import java.util.List;
 import java.util.function.Supplier;
@@ -11,7 +12,7 @@ import reactor.core.publisher.Mono;
 abstract class ReadLeaseWorkload extends Workload {
 
     ReadLeaseWorkload(SwarmRun run) {
-        super(run);
+        super(run, Column.READ_YOUR_WRITES);
     }
 
     abstract Mono<?> write(Instance writer, SimulationRandom random);

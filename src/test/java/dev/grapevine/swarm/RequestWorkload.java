@@ -3,6 +3,7 @@ package dev.grapevine.swarm;
 import static dev.grapevine.swarm.Audit.unless;
 
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.faultcost.Figure.Column;
 import dev.grapevine.request.Answer;
 import dev.grapevine.request.NoResponderException;
 import dev.grapevine.request.RemoteFailureException;
@@ -28,7 +29,7 @@ final class RequestWorkload extends Workload {
     private int requests;
 
     RequestWorkload(SwarmRun run) {
-        super(run);
+        super(run, Column.REQUESTS);
     }
 
     @Override

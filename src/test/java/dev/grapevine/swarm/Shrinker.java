@@ -29,6 +29,14 @@ final class Shrinker {
 
     private static List<Plan> smaller(Plan plan) {
         List<Plan> plans = new ArrayList<>();
+        int count = plan.faults().size();
+        for (int chunk = count / 2; chunk > 1; chunk /= 2) {
+            for (int end = count; end >= chunk; end -= chunk) {
+                List<Fault> faults = new ArrayList<>(plan.faults());
+                faults.subList(end - chunk, end).clear();
+                plans.add(plan.withFaults(faults));
+            }
+        }
         for (Feature feature : plan.features()) {
             plans.add(new Plan(plan.seed(), plan.members(), without(plan.features(), feature), plan.faults()));
         }
@@ -36,9 +44,7 @@ final class Shrinker {
         for (Fault fault : plan.faults()) {
             for (int host : fault.hosts().size() > 1 ? fault.hosts() : List.<Integer>of()) {
                 List<Fault> faults = new ArrayList<>(plan.faults());
-                faults.set(
-                        faults.indexOf(fault),
-                        new Fault(fault.kind(), fault.at(), fault.duration(), without(fault.hosts(), host)));
+                faults.set(faults.indexOf(fault), fault.withHosts(without(fault.hosts(), host)));
                 plans.add(plan.withFaults(faults));
             }
         }

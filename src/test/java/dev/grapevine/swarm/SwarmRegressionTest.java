@@ -247,7 +247,7 @@ class SwarmRegressionTest {
 
     @Test
     void aRateLimitHoldsWhenTheRedialsAfterALongPauseReorderCalls() {
-        verify(Plan.draw(1958));
+        verify(PlanGenerator.mixed(1958));
     }
 
     @Test

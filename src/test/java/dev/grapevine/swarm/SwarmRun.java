@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
@@ -36,7 +37,9 @@ import reactor.core.publisher.Sinks;
 final class SwarmRun {
 
     /** How long a burst precedes the start and the end of a fault, so that calls are in flight then. */
-    private static final long BURST_LEAD = 10;
+    static final long BURST_LEAD = 10;
+
+    private record Target(Fault.Aim aim, Instance instance) {}
 
     final Plan plan;
     final SimulatedCluster cluster;
@@ -50,12 +53,13 @@ final class SwarmRun {
 
     private final List<Workload> workloads = new ArrayList<>();
     private final Sinks.Many<Long> bursts = Sinks.many().multicast().directBestEffort();
+    private final Sinks.Many<Target> targets = Sinks.many().multicast().directBestEffort();
     private boolean isLoaded = true;
 
     SwarmRun(Plan plan) {
         this.plan = plan;
         cluster = startCluster();
-        timeline = new Timeline(cluster);
+        timeline = new Timeline(cluster, plan);
         clocks = new Clocks(cluster, plan);
         membership = new MembershipWorkload(this);
         workloads.add(membership);
@@ -68,6 +72,11 @@ final class SwarmRun {
         use(plan.has(Feature.LATEST_READS), LatestReadWorkload::new);
         use(plan.has(Feature.HIBERNATE_CACHE), HibernateWorkload::new);
         use(plan.has(Feature.RATE_LIMITS), RateLimitWorkload::new);
+        use(plan.has(Feature.CONFIRMED_WRITES) && plan.has(EXPECTED_MEMBERS), ConfirmedWriteWorkload::new);
+        use(plan.has(Feature.CAUSAL_TOPICS), CausalTopicWorkload::new);
+        use(plan.has(Feature.BROWSER_STREAMS), BrowserStreamWorkload::new);
+        use(plan.has(Feature.SESSIONS), SessionWorkload::new);
+        use(plan.has(Feature.SPRING_CACHES), SpringCacheWorkload::new);
     }
 
     private void use(boolean isUsed, Function<SwarmRun, Workload> workload) {
@@ -125,10 +134,10 @@ final class SwarmRun {
     SwarmRun execute() {
         try {
             cluster.onStart((host, node) -> start(new Instance(cluster, host)));
-            for (Fault fault : plan.faults()) {
-                LongStream.of(fault.at(), fault.at() + fault.duration())
-                        .forEach(at -> burstAfter(Math.max(0, at - BURST_LEAD)));
-            }
+            plan.faults().stream()
+                    .filter(fault -> fault.aim() == Fault.Aim.NONE)
+                    .flatMapToLong(fault -> LongStream.of(fault.at(), fault.at() + fault.duration()))
+                    .forEach(at -> burstAfter(Math.max(0, at - BURST_LEAD)));
             cluster.await(new FaultInjector(this).play(), Duration.ofMinutes(30));
             verifyAfterSilence(Duration.ofSeconds(32)); // no later traffic may be needed to reveal a loss
             isLoaded = true;
@@ -146,8 +155,10 @@ final class SwarmRun {
 
     private void start(Instance instance) {
         timeline.instances.add(instance);
+        offer(Fault.Aim.JOINER, instance);
         instance.node.ready().subscribe(null, stopped -> {}, () -> {
             instance.readyAt = timeline.now();
+            offer(Fault.Aim.JOINER, instance);
             // A generator for each, so that shrinking away one workload does not change the others.
             workloads.forEach(workload -> load(
                     instance,
@@ -158,7 +169,7 @@ final class SwarmRun {
     }
 
     private void load(Instance instance, Workload workload, SimulationRandom random) {
-        Mono.defer(() -> instance.delay(random.nextLong(1_600L * plan.members())))
+        Mono.defer(() -> instance.delay(random.nextLong((plan.has(Feature.BUSY) ? 600L : 1_600L) * plan.members())))
                 .repeat(() -> instance.makesCalls)
                 .mergeWith(
                         bursts.asFlux().startWith(0L).flatMap(burst -> instance.delay(random.nextLong(2 * BURST_LEAD))))
@@ -166,8 +177,27 @@ final class SwarmRun {
                 .subscribe(due -> workload.act(instance, random), this::fail);
     }
 
+    /** Ends the load on an instance that is about to stop. */
+    void makeLastCalls(Instance instance) {
+        if (plan.has(Feature.BUSY) && instance.readyAt <= timeline.now()) {
+            SimulationRandom random = SimulationRandom.derive(plan.seed(), "last calls of " + instance);
+            workloads.forEach(workload -> workload.act(instance, random));
+        }
+        offer(Fault.Aim.LEAVER, instance);
+        instance.makesCalls = false;
+    }
+
+    /** Announces that an instance matters at this moment, so that a fault can strike it. */
+    void offer(Fault.Aim aim, Instance instance) {
+        targets.tryEmitNext(new Target(aim, instance));
+    }
+
+    Flux<Instance> targets(Fault.Aim aim) {
+        return targets.asFlux().filter(target -> target.aim == aim).map(Target::instance);
+    }
+
     /** Has every workload make one call on every instance. */
-    private void burstAfter(long millis) {
+    void burstAfter(long millis) {
         Mono.delay(Duration.ofMillis(millis), cluster.scheduler()).subscribe(bursts::tryEmitNext);
     }
 

@@ -32,7 +32,7 @@ class SwarmTest {
         Audit total = new Audit();
         try {
             Seeds.run("SwarmTest", Long.getLong("grapevine.swarm.firstSeed", 1), TestScale.seeds(40, 2_000), seed -> {
-                Plan plan = Plan.draw(seed);
+                Plan plan = PlanGenerator.mixed(seed);
                 Audit audit = new SwarmRun(plan).execute().audit;
                 total.add(audit);
                 assertThat(audit.violations)

@@ -2,6 +2,7 @@ package dev.grapevine.swarm;
 
 import static dev.grapevine.swarm.Audit.unless;
 
+import dev.grapevine.faultcost.Figure.Column;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.swarm.Audit.Waiver;
 import java.util.ArrayList;
@@ -9,12 +10,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiPredicate;
+import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 
 /** What happened to the instances and the network, from which the workloads derive what was promised. */
 final class Timeline {
 
-    /** The time that members get to reconnect after a fault, and for the leases of a killed one to expire. */
+    /** The longest time that members get to reconnect after a fault, and for the leases of a killed one to expire. */
     static final long RECOVERY = 15_000;
 
     /** The time that members get to pass something on over a healthy network. */
@@ -23,32 +25,18 @@ final class Timeline {
     /** The time that members get to notice a broken link, and to find a relay. */
     private static final long RELAY = 6_000;
 
-    private record Outage(Fault.Kind kind, long from, long to, BiPredicate<Integer, Integer> affects) {
-
-        boolean overlaps(long start, long end) {
-            return from <= end && start <= to + (kind == Fault.Kind.FULL_DISK ? 31_000 : RECOVERY);
-        }
-
-        boolean isOfNetwork() {
-            return separates() && kind != Fault.Kind.PAUSE && kind != Fault.Kind.STARVE;
-        }
-
-        boolean slowsHost() {
-            return kind == Fault.Kind.LOSSY_LINK || kind == Fault.Kind.THIN_LINK || kind == Fault.Kind.STARVE;
-        }
-
-        boolean separates() {
-            return kind != Fault.Kind.FULL_DISK && kind != Fault.Kind.KILL;
-        }
-    }
+    /** Members may not notice a shorter interval between two faults. */
+    private static final long CONTINUATION = 1_000;
 
     final List<Instance> instances = new ArrayList<>();
 
     private final SimulatedCluster cluster;
+    private final Plan plan;
     private final List<Outage> outages = new ArrayList<>();
     private final Map<Instance, Long> safeUntil = new HashMap<>();
 
-    Timeline(SimulatedCluster cluster) {
+    Timeline(SimulatedCluster cluster, Plan plan) {
+        this.plan = plan;
         this.cluster = cluster;
     }
 
@@ -56,27 +44,84 @@ final class Timeline {
         return cluster.time().toMillis();
     }
 
-    /** Records a fault that begins now, and the pairs of hosts that it affects. A graceful stop is not a fault. */
-    void add(Fault.Kind kind, long duration, BiPredicate<Integer, Integer> affects) {
-        outages.add(new Outage(kind, now(), now() + duration, affects));
+    /** Records a fault that begins now. A graceful stop is not a fault. */
+    void add(Fault.Kind kind, long duration, IntPredicate victims, BiPredicate<Integer, Integer> affects) {
+        long onset = outages.stream()
+                .filter(earlier -> earlier.separates() && earlier.to() + CONTINUATION >= now())
+                .mapToLong(Outage::onset)
+                .min()
+                .orElse(now());
+        outages.add(new Outage(kind, onset, now(), now() + duration, victims, affects));
+    }
+
+    /** Records a fault of one host that begins now. */
+    void add(Fault.Kind kind, long duration, int host) {
+        add(kind, duration, victim -> victim == host, (a, b) -> a == host || b == host);
     }
 
     /** Records that two instances cannot find each other now, which separates them as a partition does. */
     void addStrangers(Instance one, Instance other) {
         boolean isRecorded = outages.stream()
-                .anyMatch(outage -> outage.to > now() - TRANSFER
-                        && outage.separates()
-                        && outage.affects.test(one.host, other.host));
+                .anyMatch(outage -> outage.to() > now() - TRANSFER
+                        && outage.recovery() == RECOVERY
+                        && outage.separates(one, other));
         if (!isRecorded) {
-            add(Fault.Kind.PARTITION, 0, (a, b) -> a == one.host && b == other.host);
+            IntPredicate isEither = host -> host == one.host || host == other.host;
+            BiPredicate<Integer, Integer> affects = (a, b) -> !a.equals(b) && isEither.test(a) && isEither.test(b);
+            outages.add(new Outage(Fault.Kind.PARTITION, now() - RECOVERY, now(), now(), isEither, affects));
         }
     }
 
     /** Returns whether no fault separates two instances at this moment. */
     boolean hasRoute(Instance one, Instance other) {
-        return during(now(), now())
-                .noneMatch(
-                        outage -> outage.to > now() && outage.separates() && outage.affects.test(one.host, other.host));
+        return during(now(), now()).noneMatch(outage -> outage.to() > now() && outage.separates(one, other));
+    }
+
+    /** Returns whether no fault has struck an instance since a time. Of a partition, the larger side is healthy. */
+    boolean isHealthy(Instance instance, long from) {
+        return !instance.wasKilled && !wasStruck(instance, from);
+    }
+
+    private boolean wasStruck(Instance instance, long from) {
+        return during(from, Math.min(now(), instance.exitedAt))
+                .anyMatch(outage -> outage.kind() != Fault.Kind.KILL
+                        && outage.victims().test(instance.host)
+                        && !isRelayed(outage, Math.min(from, outage.from())));
+    }
+
+    /** Returns whether there has been no fault since a time, or most members have been healthy and ready throughout. */
+    boolean hasHealthyMajority(long from) {
+        long healthy = servingSince(from).stream()
+                .filter(instance -> isHealthy(instance, from))
+                .count();
+        long members = instances.stream()
+                .filter(instance -> instance.leftAt > now()
+                        || (instance.exitedAt >= from - RECOVERY && !isHealthy(instance, instance.leftAt)))
+                .mapToInt(instance -> instance.host)
+                .distinct()
+                .count();
+        return during(from, now()).findAny().isEmpty()
+                || 2 * healthy > Math.max(members, plan.has(Feature.EXPECTED_MEMBERS) ? plan.members() : 0);
+    }
+
+    /** Progress is promised only among the healthy members, and only while they are a majority. */
+    Waiver unlessUnhealthy(long from, Instance... involved) {
+        return unless(
+                "it was not among a healthy majority",
+                () -> !Stream.of(involved).allMatch(instance -> isHealthy(instance, from))
+                        || !hasHealthyMajority(from));
+    }
+
+    /** Returns how much the faults since a time may delay the healthy members, by the table of fault costs. */
+    long cost(Column column, long from) {
+        return during(from, now()).mapToLong(outage -> outage.cost(column)).sum();
+    }
+
+    /** Returns whether a fault since a time was grave enough for one of two instances to declare the other dead. */
+    boolean mayHaveRemoved(Instance one, Instance other, long from) {
+        return !one.equals(other)
+                && during(from, now())
+                        .anyMatch(outage -> outage.separates(one, other) && outage.mayCauseRemovalBy(now()));
     }
 
     List<Instance> servingSince(long from) {
@@ -95,7 +140,7 @@ final class Timeline {
     }
 
     boolean had(Fault.Kind kind, long from) {
-        return during(from, now()).anyMatch(outage -> outage.kind == kind);
+        return during(from, now()).anyMatch(outage -> outage.kind() == kind);
     }
 
     /** Returns whether an instance was killed, or has stopped out of reach, which looks the same to the others. */
@@ -114,7 +159,7 @@ final class Timeline {
     boolean wasStarved(Instance instance, long from) {
         return during(from, now())
                 .anyMatch(outage ->
-                        outage.kind == Fault.Kind.STARVE && outage.affects.test(instance.host, instance.host));
+                        outage.kind() == Fault.Kind.STARVE && outage.affects().test(instance.host, instance.host));
     }
 
     /** Returns how many instances have been starved, or had a lossy or thin link. */
@@ -123,7 +168,7 @@ final class Timeline {
                 .filter(instance -> instance.exitedAt >= from
                         && during(from, now())
                                 .anyMatch(outage ->
-                                        outage.slowsHost() && outage.affects.test(instance.host, instance.host)))
+                                        outage.slowsHost() && outage.affects().test(instance.host, instance.host)))
                 .count();
     }
 
@@ -134,39 +179,43 @@ final class Timeline {
 
     boolean hadFullDisk(int host) {
         return during(now(), now())
-                .anyMatch(outage -> outage.kind == Fault.Kind.FULL_DISK && outage.affects.test(host, host));
+                .anyMatch(outage -> outage.kind() == Fault.Kind.FULL_DISK
+                        && outage.affects().test(host, host));
     }
 
     /** Returns whether all instances could reach each other, directly or through a relay that had time to form. */
     boolean isConnectedSince(long from) {
         List<Outage> current = during(from, now()).filter(Outage::separates).toList();
-        return current.isEmpty() || (current.size() == 1 && isRelayed(current.get(0), from - RELAY));
+        return current.isEmpty() || (current.get(0).from() <= from - RELAY && isRelayed(current.get(0), from - RELAY));
     }
 
+    /** Returns whether the only fault since a time is a broken link, in a cluster that has a relay and does not change. */
     private boolean isRelayed(Outage outage, long since) {
+        if (!outage.isOfPair() || during(since, now()).filter(Outage::separates).count() > 1) {
+            return false;
+        }
         List<Instance> steady = servingSince(since);
-        return (outage.kind == Fault.Kind.PARTITION_PAIR || outage.kind == Fault.Kind.REJECT_PAIR)
-                && outage.from <= since
-                && steady.size() > 2
+        return steady.size() > 2
                 && instances.stream()
                         .allMatch(instance -> instance.exitedAt < since
-                                || (steady.contains(instance) && instance.readyAt < outage.from));
+                                || (steady.contains(instance) && instance.readyAt < outage.from()));
     }
 
     boolean wereConnected(Instance one, Instance other, long from, long to) {
-        return during(from, to).noneMatch(outage -> outage.separates() && outage.affects.test(one.host, other.host));
+        return during(from, to).noneMatch(outage -> outage.separates(one, other));
     }
 
     boolean hadNetworkFault(Instance one, Instance other, long from) {
         return during(from, now())
-                .anyMatch(outage -> outage.isOfNetwork() && outage.affects.test(one.host, other.host));
+                .anyMatch(outage -> outage.isOfNetwork() && outage.affects().test(one.host, other.host));
     }
 
     boolean hadNetworkFault(long from, long to) {
         return during(from, to).anyMatch(Outage::isOfNetwork);
     }
 
-    private Stream<Outage> during(long from, long to) {
+    /** Returns the faults that fall within a period, or whose recovery does. */
+    Stream<Outage> during(long from, long to) {
         return outages.stream().filter(outage -> outage.overlaps(from, to));
     }
 

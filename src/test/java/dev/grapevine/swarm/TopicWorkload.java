@@ -3,6 +3,7 @@ package dev.grapevine.swarm;
 import static dev.grapevine.swarm.Audit.unless;
 
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.faultcost.Figure.Column;
 import dev.grapevine.simulation.SimulationRandom;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
@@ -65,7 +66,7 @@ final class TopicWorkload extends Workload {
     private int feeds;
 
     TopicWorkload(SwarmRun run) {
-        super(run);
+        super(run, Column.MESSAGES);
         plan.faults()
                 .forEach(fault -> after(
                         Math.max(0, fault.at() - 3),
@@ -167,6 +168,7 @@ final class TopicWorkload extends Workload {
                             accepted.set(message.number);
                             expectEverywhere(
                                     "a message arrives promptly",
+                                    instance,
                                     message,
                                     subscriber -> subscriber.startedAt > instance.leftAt
                                             || inboxes.get(subscriber).received.get(message.number));

@@ -13,7 +13,7 @@ public final class TraceHashes {
     static Stream<String> lines(int seeds) {
         return IntStream.rangeClosed(0, seeds)
                 .mapToObj(seed -> PREFIX + seed + " "
-                        + Long.toHexString(new SwarmRun(seed == 0 ? everything() : Plan.draw(seed))
+                        + Long.toHexString(new SwarmRun(seed == 0 ? everything() : PlanGenerator.mixed(seed))
                                 .execute()
                                 .cluster
                                 .traceHash()));

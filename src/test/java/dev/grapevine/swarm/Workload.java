@@ -1,5 +1,6 @@
 package dev.grapevine.swarm;
 
+import dev.grapevine.faultcost.Figure.Column;
 import dev.grapevine.simulation.SimulationRandom;
 import dev.grapevine.swarm.Audit.Waiver;
 import java.time.Duration;
@@ -13,17 +14,20 @@ import reactor.core.publisher.Mono;
 abstract class Workload {
 
     /** The time within which a call on a healthy cluster completes, apart from its handler. */
-    static final long PROMPT = 2_000;
+    static final long PROMPT = 1_000;
 
     final SwarmRun run;
     final Plan plan;
     final Timeline timeline;
     final Audit audit;
 
+    private final Column column;
     private final Map<String, Instance> pending = new LinkedHashMap<>();
     private int calls;
 
-    Workload(SwarmRun run) {
+    /** The column of the table of fault costs bounds the calls during a fault. */
+    Workload(SwarmRun run, Column column) {
+        this.column = column;
         this.run = run;
         plan = run.plan;
         timeline = run.timeline;
@@ -44,38 +48,52 @@ abstract class Workload {
         audit.check("every call ends", pending.isEmpty(), () -> pending.keySet().toString());
     }
 
-    /** Subscribes to a call, which must succeed within the limit unless there is a fault or a waiver. */
+    /** Subscribes to a call. Among a healthy majority, it must succeed within the limit plus the cost of the faults. */
     final void call(Instance caller, String name, long limit, Mono<?> call, Waiver... waivers) {
         long began = now();
         String label = "%s %d of %s at %d".formatted(name, ++calls, caller, began);
         pending.put(label, caller);
+        run.offer(Fault.Aim.CALLER, caller);
         call.then()
                 .materialize()
                 .subscribe(
                         end -> {
                             pending.remove(label);
+                            run.offer(Fault.Aim.FINISHER, caller);
                             Waiver stopping = Audit.unless("its caller was stopping", () -> !caller.makesCalls);
+                            long took = now() - began;
                             audit.check(
                                     name + " succeeds promptly",
-                                    end.isOnComplete() && now() - began <= limit,
-                                    () -> label + " took " + (now() - began) + " ms: " + end,
+                                    end.isOnComplete()
+                                            && (took <= limit || took <= limit + timeline.cost(column, began)),
+                                    () -> label + " took " + took + " ms: " + end,
                                     Stream.concat(
-                                                    Stream.of(timeline.unlessFaultSince(began), stopping),
+                                                    Stream.of(timeline.unlessUnhealthy(began, caller), stopping),
                                                     Stream.of(waivers))
                                             .toArray(Waiver[]::new));
                         },
                         run::fail);
     }
 
-    /** Checks that something reaches all serving instances promptly. */
-    final void expectEverywhere(String promise, Object item, Predicate<Instance> hasArrived) {
+    /** Checks that something from a healthy instance reaches all healthy instances promptly. */
+    final void expectEverywhere(String promise, Instance source, Object item, Predicate<Instance> hasArrived) {
         long began = now();
-        after(Timeline.TRANSFER, () -> timeline.servingSince(began)
+        afterCost(began, Timeline.TRANSFER, () -> timeline.servingSince(began)
                 .forEach(instance -> audit.check(
                         promise,
                         hasArrived.test(instance),
                         () -> instance + " lacks " + item + " at " + now(),
-                        timeline.unlessFaultSince(began))));
+                        timeline.unlessUnhealthy(began, source, instance))));
+    }
+
+    /** Runs an action when a limit, plus the cost of the faults, has passed since a time. */
+    final void afterCost(long began, long limit, Runnable action) {
+        long remaining = began + limit + timeline.cost(column, began) - now();
+        if (remaining > 0) {
+            after(remaining, () -> afterCost(began, limit, action));
+        } else {
+            action.run();
+        }
     }
 
     final void after(long millis, Runnable action) {

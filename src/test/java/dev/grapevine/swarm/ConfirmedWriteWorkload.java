@@ -1,0 +1,22 @@
+package dev.grapevine.swarm;
+
+import dev.grapevine.faultcost.Figure.Column;
+import dev.grapevine.simulation.SimulationRandom;
+import org.jspecify.annotations.NullMarked;
+
+@NullMarked
+final class ConfirmedWriteWorkload extends Workload {
+
+    ConfirmedWriteWorkload(SwarmRun run) {
+        super(run, Column.LOCKS);
+    }
+
+    @Override
+    void start(Instance instance) {}
+
+    @Override
+    void act(Instance instance, SimulationRandom random) {}
+
+    @Override
+    void verify() {}
+}
