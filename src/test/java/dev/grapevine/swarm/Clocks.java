@@ -6,7 +6,10 @@ import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.simulation.SimulationRandom;
 import dev.grapevine.swarm.Audit.Waiver;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.stream.LongStream;
 
 /** Makes the hosts' wall clocks wrong, and tracks how far they have been apart. Times are milliseconds. */
 final class Clocks {
@@ -14,11 +17,12 @@ final class Clocks {
     /** Two are within the default {@code maxDrift} of a minute, and two beyond it. */
     static final List<Long> ERRORS = List.of(5_000L, 30_000L, 90_000L, 3_600_000L);
 
+    /** The error that a host's clock had until a step replaced it. */
+    private record Step(long at, long millis, long before) {}
+
     private final SimulatedCluster cluster;
     private final long[] offsets;
-    private long fastest;
-    private long slowest;
-    private long setForwardAt = Long.MIN_VALUE;
+    private final List<Step> steps = new ArrayList<>();
 
     Clocks(SimulatedCluster cluster, Plan plan) {
         this.cluster = cluster;
@@ -34,24 +38,42 @@ final class Clocks {
     }
 
     void step(int host, long millis) {
+        steps.add(new Step(cluster.time().toMillis(), millis, offsets[host]));
         offsets[host] += millis;
-        fastest = Math.max(fastest, offsets[host]);
-        slowest = Math.min(slowest, offsets[host]);
-        setForwardAt = millis > 0 ? cluster.time().toMillis() : setForwardAt;
         cluster.faults().clock(host, Duration.ofMillis(offsets[host]));
     }
 
+    /**
+     * Returns the largest difference between any two readings of the clocks since a time. Timestamps never go back, so an
+     * error outlasts its correction by its own size.
+     */
+    long errorSince(long from) {
+        LongSummaryStatistics errors = LongStream.concat(
+                        LongStream.of(offsets),
+                        steps.stream()
+                                .filter(step -> step.at + Math.abs(step.before) >= from)
+                                .mapToLong(Step::before))
+                .summaryStatistics();
+        return errors.getMax() - errors.getMin();
+    }
+
     boolean wereWrongBy(long millis) {
-        return Math.max(1, millis) <= fastest - slowest;
+        return Math.max(1, millis) <= errorSince(0);
     }
 
     /** Excuses a deadline that was missed by no more than the clocks have differed. */
     Waiver unlessWrongBy(long millis) {
-        return unless("a clock was wrong by as much", () -> wereWrongBy(millis));
+        return unlessWrongBy(millis, 0);
+    }
+
+    /** Excuses a deadline that was missed by no more than the clocks have differed since it was set. */
+    Waiver unlessWrongBy(long millis, long since) {
+        return unless("a clock was wrong by as much", () -> Math.max(1, millis) <= errorSince(since));
     }
 
     /** A holder cannot tell such a step from a suspended virtual machine. */
     Waiver unlessSetForwardSince(long from) {
-        return unless("a clock was set forward", () -> setForwardAt >= from);
+        return unless(
+                "a clock was set forward", () -> steps.stream().anyMatch(step -> step.millis > 0 && step.at >= from));
     }
 }

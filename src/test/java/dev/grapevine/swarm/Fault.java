@@ -58,7 +58,11 @@ record Fault(Kind kind, long at, long duration, Aim aim, List<Integer> hosts) {
         FAST_CLOCK,
         SLOW_CLOCK,
         /** Each task on the hosts takes 2 to 128 ms, depending on the duration. Mixed plans draw this kind separately. */
-        STARVE
+        STARVE;
+
+        boolean exits() {
+            return compareTo(STOP) >= 0 && compareTo(LOSE_DISK) <= 0;
+        }
     }
 
     @Override

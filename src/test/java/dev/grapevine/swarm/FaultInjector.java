@@ -235,7 +235,13 @@ final class FaultInjector {
                                 ? 9_000
                                 : 3_000),
                 detail,
-                timeline.unlessFaultSince(instance.leftAt),
+                unless("it or a peer was struck", () -> timeline.instances.stream()
+                        .anyMatch(other -> other.exitedAt
+                                        >= instance.leftAt
+                                                - (run.plan.has(Feature.LEASES) || run.plan.has(Feature.JOBS)
+                                                        ? Timeline.RECOVERY
+                                                        : 0)
+                                && !timeline.isHealthy(other, instance.leftAt))),
                 unless("no other member stayed", () -> timeline.servingSince(instance.leftAt)
                         .isEmpty()));
         cluster.stop(instance.host);
@@ -259,6 +265,7 @@ final class FaultInjector {
             exit(instance, -1);
         } else {
             exit(instance, run.plan.has(Feature.SYNC_ALWAYS) ? timeline.now() : stored);
+            instance.hasCompleteDisk &= kind != Fault.Kind.POWER_CUT || run.plan.has(Feature.SYNC_ALWAYS);
         }
     }
 
@@ -267,6 +274,7 @@ final class FaultInjector {
         if (run.plan.has(Feature.STORAGE)) {
             instance.storedUntil =
                     timeline.hadFullDisk(instance.host) ? Math.min(storedUntil, instance.startedAt) : storedUntil;
+            instance.hasCompleteDisk = storedUntil >= 0 && !timeline.hadFullDisk(instance.host);
         }
         instance.exited.tryEmitEmpty().orThrow();
     }

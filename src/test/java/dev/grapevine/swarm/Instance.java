@@ -44,6 +44,9 @@ final class Instance {
     /** The time up to which what it held was on its disk when it exited. */
     long storedUntil = -1;
 
+    /** Whether its disk had everything that it had confirmed when it exited. */
+    boolean hasCompleteDisk;
+
     Instance(SimulatedCluster cluster, int host) {
         this.host = host;
         node = cluster.node(host);

@@ -19,10 +19,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
+import java.util.NavigableMap;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.function.Supplier;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 
@@ -31,15 +30,30 @@ final class LeaseWorkload extends Workload {
 
     private static final Duration PERIOD = Duration.ofSeconds(4);
     private static final Duration ONCE = Duration.ofHours(1);
+    private static final Duration WAIT = Duration.ofSeconds(5);
+    private static final long LEASE_TIME = 10_000;
+    private static final String LEADER = "leader";
+    private static final String LOCK = "lock";
 
-    private record Term(Instance holder, Lease lease, long at) {}
+    private record Term(Instance holder, Lease lease, long at) {
+
+        /** A paused holder cannot cancel its work, so only its lease must be invalid. */
+        boolean isActive(long now) {
+            return holder.isRunning() && (lease.isValid() || holder.pausedUntil < now);
+        }
+    }
+
+    /** A call that may have claimed a name. */
+    private record Claim(Instance caller, long from, long to) {}
 
     private final List<Term> working = new ArrayList<>();
     private final Map<String, Term> latest = new HashMap<>();
-    private final Set<String> usedNames = new HashSet<>();
-    private final NavigableSet<Instant> ran = new TreeSet<>();
+    private final Map<String, List<Claim>> claims = new HashMap<>();
+    private final Map<String, Claim> firstCallers = new HashMap<>();
+    private final NavigableMap<Instant, Term> ran = new TreeMap<>();
     private final Set<Instant> reported = new HashSet<>();
     private long lastRunAt;
+    private long ledAt;
 
     LeaseWorkload(SwarmRun run) {
         super(run, Column.LOCKS);
@@ -48,14 +62,16 @@ final class LeaseWorkload extends Workload {
     @Override
     void start(Instance instance) {
         Leases leases = leases(instance);
-        leases.lead("leader", lease -> work(instance, lease, Mono.never())).subscribe(null, run::fail);
+        leases.lead(LEADER, lease -> work(instance, lease, Mono.never())).subscribe(null, run::fail);
         leases.schedule("task", Schedule.fixedRate(PERIOD), (lease, planned) -> {
                     lastRunAt = now();
+                    Term earlier = ran.put(planned, new Term(instance, lease, now()));
+                    Term last = earlier == null ? latest.getOrDefault(lease.name(), ran.get(planned)) : earlier;
                     audit.check(
                             "a planned time runs at most once",
-                            ran.add(planned),
-                            () -> planned + " on " + instance,
-                            waivers(now() - 10_000));
+                            earlier == null,
+                            () -> planned + " on " + instance + " at " + now() + " after " + earlier,
+                            waivers(last.holder, instance, last.at));
                     leases.lastRun("task").ifPresent(this::report);
                     return work(instance, lease, instance.delay(ran.size() % 5 == 0 ? 3_000 : 50));
                 })
@@ -72,119 +88,175 @@ final class LeaseWorkload extends Workload {
         Term term = new Term(holder, lease, now());
         Term previous = latest.put(lease.name(), term);
         if (previous != null) {
-            Supplier<String> detail = () -> previous + " and then " + term;
-            boolean overlaps = working.stream()
-                    .anyMatch(other -> other.lease.name().equals(lease.name())
-                            && other.holder.isRunning()
-                            && (other.lease.isValid() || other.holder.pausedUntil < now()));
-            audit.check("a lease has one holder", !overlaps, detail, waivers(now()));
-            audit.check("tokens rise", previous.lease.token() < lease.token(), detail, waivers(previous.at));
+            Term rival = working.stream()
+                    .filter(other -> other.lease.name().equals(lease.name()) && other.isActive(now()))
+                    .findFirst()
+                    .orElse(null);
+            audit.check(
+                    "a lease has one holder",
+                    rival == null,
+                    () -> rival + " and " + term,
+                    waivers((rival == null ? previous : rival).holder, holder, now() - LEASE_TIME));
+            audit.check(
+                    "tokens rise",
+                    previous.lease.token() < lease.token(),
+                    () -> previous + " and then " + term,
+                    waivers(previous.holder, holder, previous.at));
         }
+        run.offer(Fault.Aim.HOLDER, holder);
         working.add(term);
         return body.doOnTerminate(() -> working.remove(term)).doOnCancel(() -> working.remove(term));
     }
 
-    private Waiver[] waivers(long since, Waiver... others) {
+    /** The exceptions to exclusion between an instance and one that held the lease earlier. */
+    private Waiver[] waivers(Instance earlier, Instance later, long since, Waiver... others) {
         Waiver partition = unless(
-                "all() in a partition", () -> !plan.has(Feature.EXPECTED_MEMBERS) && !timeline.isConnectedSince(since));
-        return Stream.concat(Stream.of(partition, run.membership.unlessRefounded()), Stream.of(others))
+                "all() in a partition",
+                () -> !plan.has(Feature.EXPECTED_MEMBERS) && timeline.wasPartitioned(earlier, later, since));
+        return Stream.concat(Stream.of(partition, run.voters.unlessRefoundedSince(since)), Stream.of(others))
                 .toArray(Waiver[]::new);
     }
 
     @Override
     void act(Instance instance, SimulationRandom random) {
         Leases leases = leases(instance);
-        Waiver minority = run.membership.unlessMinority(instance);
         Mono<Long> body = instance.delay(random.nextLong(200));
-        Waiver staleClaim = unlessStaleClaim();
-        String name = "name-" + now() / 4_000;
-        long began = now();
-        Waiver clockStep = run.clocks.unlessSetForwardSince(began - 10_000); // the lost claim must expire first
+        String own = "of " + instance;
+        String once = "name-" + now() / 4_000;
         switch (random.nextInt(4)) {
-            case 0 ->
-                call(
-                        instance,
-                        "a free lock",
-                        PROMPT,
-                        leases.run("of " + instance, Duration.ofSeconds(5), lease -> work(instance, lease, body)),
-                        minority,
-                        clockStep);
+            case 0 -> claim(instance, "a free lock", own, leases.run(own, WAIT, lease -> work(instance, lease, body)));
             case 1 ->
-                call(
-                        instance,
-                        "a contended lock",
-                        2 * PROMPT,
-                        leases.run("lock", Duration.ofSeconds(5), lease -> work(instance, lease, body)),
-                        minority,
-                        clockStep,
-                        staleClaim);
+                claim(instance, "a contended lock", LOCK, leases.run(LOCK, WAIT, lease -> work(instance, lease, body)));
             case 2 ->
-                call(
+                claim(
                         instance,
                         "tryRun",
-                        PROMPT,
-                        leases.tryRun("lock", lease -> work(instance, lease, body))
-                                .takeUntilOther(instance.delay(random.nextLong(4_000))),
-                        minority,
-                        clockStep,
-                        staleClaim);
-            default ->
-                call(
-                        instance,
-                        "once",
-                        PROMPT,
-                        leases.once(name, ONCE)
-                                .doOnNext(isFirst -> audit.check(
-                                        "a name has one first caller",
-                                        isFirst ? usedNames.add(name) : usedNames.contains(name),
-                                        () -> name + " gave " + isFirst + " to " + instance + " at " + now(),
-                                        waivers(
-                                                began - 4_000,
-                                                run.clocks.unlessWrongBy(
-                                                        ONCE.toMillis() - 2 * run.clockSkew() - 10_000)))),
-                        minority,
-                        clockStep);
+                        LOCK,
+                        leases.tryRun(LOCK, lease -> work(instance, lease, body))
+                                .takeUntilOther(instance.delay(random.nextLong(4_000))));
+            default -> claim(instance, "once", once, once(instance, once));
         }
+        working.stream().filter(term -> term.holder == instance).forEach(term -> run.offer(Fault.Aim.HOLDER, instance));
+        ledAt = working.stream().anyMatch(term -> term.lease.name().equals(LEADER) && term.isActive(now()))
+                ? now()
+                : ledAt;
+        checkTakeover("a leader is replaced within the lease time", ledAt, PROMPT);
+        checkTakeover("a schedule runs", lastRunAt, PERIOD.toMillis() + PROMPT, run.clocks.unlessWrongBy(1));
     }
 
-    /** A claim is live for a lease time from when a member first sees it, and is swept only after a minute. */
-    private Waiver unlessStaleClaim() {
+    private Mono<Boolean> once(Instance caller, String name) {
         long began = now();
+        return leases(caller).once(name, ONCE).doOnNext(isFirst -> {
+            Claim first = isFirst ? firstCallers.put(name, new Claim(caller, began, now())) : null;
+            if (first != null) {
+                audit.check(
+                        "a name has one first caller",
+                        false,
+                        () -> name + " went to " + first + " and to " + caller,
+                        waivers(
+                                first.caller,
+                                caller,
+                                Math.min(began, first.from),
+                                run.clocks.unlessWrongBy(ONCE.toMillis() - 2 * run.clockSkew() - 10_000, first.from)));
+            } else {
+                audit.check(
+                        "a name has one first caller",
+                        isFirst || firstCallers.containsKey(name),
+                        () -> name + " was refused to " + caller + " at " + now(),
+                        unlessStruckClaimant(name, began));
+            }
+        });
+    }
+
+    private void claim(Instance caller, String call, String name, Mono<?> claim) {
+        long began = now();
+        List<Claim> history = claims.computeIfAbsent(name, first -> new ArrayList<>());
+        int index = history.size();
+        history.add(new Claim(caller, began, Instance.NEVER));
+        call(
+                caller,
+                call,
+                name.equals(LOCK) ? 4 * PROMPT : 2 * PROMPT,
+                claim.doOnTerminate(() -> history.set(index, new Claim(caller, began, now()))),
+                run.voters.unlessMinority(),
+                unlessAllAwaitsVictim(began),
+                unlessStruckClaimant(name, began),
+                run.clocks.unlessSetForwardSince(began - LEASE_TIME));
+    }
+
+    /** The table of fault costs is for {@code majority()}. The other rule waits until a silent member is removed. */
+    private Waiver unlessAllAwaitsVictim(long since) {
         return unless(
-                "a new member waits out the claim of a lost holder",
-                () -> timeline.instances.stream()
-                                .anyMatch(joiner -> joiner.startedAt > 0
-                                        && joiner.readyAt > began - 10_000
-                                        && joiner.exitedAt > began)
-                        && timeline.hasLostMemberSince(began - 70_000));
+                "all() waits for a struck member",
+                () -> !plan.has(Feature.EXPECTED_MEMBERS)
+                        && timeline.during(since, now())
+                                .anyMatch(outage -> outage.separates()
+                                        && (outage.slowsHost()
+                                                || outage.isOfPair()
+                                                || outage.to() <= now()
+                                                || outage.from() + outage.cost(Column.REMOVAL) > since)));
+    }
+
+    /** The locks of a struck instance stay taken for the lease time. */
+    private Waiver unlessStruckClaimant(String name, long since) {
+        return unless("a struck member had claimed it", () -> claims.get(name).stream()
+                .filter(claim -> Math.min(claim.to, claim.caller.exitedAt) + LEASE_TIME >= since)
+                .anyMatch(claim -> claim.caller.isRunning()
+                        ? timeline.wasStruck(claim.caller, claim.from, claim.to)
+                                && !timeline.isHealthy(claim.caller, since)
+                        : timeline.wasStruck(claim.caller, claim.from, claim.to)
+                                || (claim.caller.wasKilled && claim.to + PROMPT >= claim.caller.exitedAt)));
+    }
+
+    /** Each fault or leave may take the lease from its next holder, so the time counts from the latest. */
+    private void checkTakeover(String promise, long lastWorkAt, long limit, Waiver... others) {
+        long since = Math.max(lastWorkAt, timeline.lastEvent());
+        audit.check(
+                promise,
+                now() - since <= limit + LEASE_TIME,
+                () -> "no work from " + lastWorkAt + " to " + now(),
+                Stream.concat(
+                                Stream.of(
+                                        timeline.unlessUnhealthy(since),
+                                        run.voters.unlessMinoritySince(since),
+                                        unlessAllAwaitsVictim(since),
+                                        run.clocks.unlessSetForwardSince(since)),
+                                Stream.of(others))
+                        .toArray(Waiver[]::new));
     }
 
     @Override
     void verify() {
         List<Origin> leaders = working.stream()
-                .filter(term -> term.holder.isRunning() && term.lease.name().equals("leader"))
+                .filter(term -> term.holder.isRunning() && term.lease.name().equals(LEADER))
                 .map(term -> term.holder.origin)
                 .toList();
         for (Instance instance : timeline.servingSince(now())) {
-            List<Origin> known = leases(instance).holder("leader").map(Member::origin).stream()
-                    .toList();
+            List<Origin> known =
+                    leases(instance).holder(LEADER).map(Member::origin).stream().toList();
             audit.check(
                     "all know the one leader",
                     !known.isEmpty() && known.equals(leaders),
                     () -> instance + " knows " + known + " of " + leaders,
-                    run.membership.unlessMinority(instance));
-            audit.check(
-                    "a schedule runs",
-                    now() - lastRunAt <= PERIOD.toMillis() + PROMPT,
-                    () -> "its last run began at " + lastRunAt + ", now is " + now(),
-                    run.membership.unlessMinority(instance),
-                    run.clocks.unlessWrongBy(now() - lastRunAt - PERIOD.toMillis() - PROMPT));
+                    run.voters.unlessMinority());
         }
-        for (Instant time : ran.isEmpty() ? ran : ran.headSet(ran.last())) {
-            Stream.iterate(time.plus(PERIOD), next -> !ran.contains(next), next -> next.plus(PERIOD))
+        audit.check(
+                "a schedule runs",
+                now() - lastRunAt <= PERIOD.toMillis() + PROMPT,
+                () -> "its last run began at " + lastRunAt + ", now is " + now(),
+                run.clocks.unlessWrongBy(now() - lastRunAt - PERIOD.toMillis() - PROMPT));
+        ran.forEach((time, before) -> {
+            Map.Entry<Instant, Term> after = ran.higherEntry(time);
+            Stream.iterate(
+                            time.plus(PERIOD),
+                            next -> after != null && next.isBefore(after.getKey()),
+                            next -> next.plus(PERIOD))
                     .forEach(skipped -> audit.check(
-                            "a skipped time is reported", reported.contains(skipped), skipped::toString, waivers(0)));
-        }
+                            "a skipped time is reported",
+                            reported.contains(skipped),
+                            () -> skipped + " between " + before + " and " + after.getValue(),
+                            waivers(before.holder, after.getValue().holder, before.at)));
+        });
     }
 
     private Leases leases(Instance instance) {

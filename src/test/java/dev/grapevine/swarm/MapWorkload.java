@@ -1,31 +1,36 @@
 package dev.grapevine.swarm;
 
 import static dev.grapevine.swarm.Audit.unless;
+import static dev.grapevine.swarm.Audit.upTo;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.faultcost.Figure.Column;
-import dev.grapevine.replicated.InitialSync;
-import dev.grapevine.replicated.Replicas;
+import dev.grapevine.replicated.Presence;
+import dev.grapevine.replicated.Present;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.simulation.SimulationRandom;
 import dev.grapevine.swarm.Audit.Waiver;
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
-/** Writes keys once and removes some of them, overwrites shared keys, counts, and reads from a majority. */
+/** Writes keys once and removes some of them, overwrites others, counts, and tracks presence. */
 final class MapWorkload extends Workload {
-
-    private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     private record Write(String key, Instance writer, long at) {}
 
     private final List<Write> puts = new ArrayList<>();
     private final List<Write> removals = new ArrayList<>();
     private final List<Write> additions = new ArrayList<>();
-    private final List<String> confirmed = new ArrayList<>();
+    private final Map<Instance, Write> overwrites = new LinkedHashMap<>();
+
+    /** The keys that each instance's stream of changes has shown and not removed. */
+    private final Map<Instance, Set<String>> mirrors = new HashMap<>();
+
     private final Set<String> removing = new HashSet<>();
     private int keys;
     private int attemptedAdditions;
@@ -37,17 +42,22 @@ final class MapWorkload extends Workload {
     @Override
     void start(Instance instance) {
         Set<String> removed = new HashSet<>();
+        Set<String> mirror = new HashSet<>();
+        mirrors.put(instance, mirror);
+        users(instance).track(instance.toString(), "online").subscribe(null, stopped -> {});
         map(instance)
                 .changes()
                 .subscribe(
                         change -> {
                             if (change.isRemoval()) {
                                 removed.add(change.key());
+                                mirror.remove(change.key());
                                 audit.check(
                                         "only removed entries disappear",
                                         removing.contains(change.key()),
                                         () -> change.key() + " at " + instance);
                             } else {
+                                mirror.add(change.key());
                                 audit.check(
                                         "a removed entry does not reappear",
                                         !removed.contains(change.key()),
@@ -72,19 +82,15 @@ final class MapWorkload extends Workload {
                 missing.isEmpty(),
                 () -> instance + " lacks " + missing.size() + " of " + held.size() + " entries at " + now()
                         + ", such as " + missing.get(0),
-                unless("its sources have left", () -> sources.stream().allMatch(source -> source.leftAt <= now())),
-                unless(
-                        "it could reach no source",
-                        () -> !timeline.isConnectedSince(instance.startedAt)
-                                && (instance.node.initialSync().stage() == InitialSync.Stage.TIMED_OUT
-                                        || sources.stream()
-                                                .noneMatch(source -> instance.seen.containsKey(source.origin)))));
+                unless("it could reach no source", () -> sources.stream()
+                        .noneMatch(source -> source.leftAt > now()
+                                && timeline.wereConnected(instance, source, instance.startedAt, now()))));
     }
 
     @Override
     void act(Instance instance, SimulationRandom random) {
         String key = "key-" + ++keys;
-        switch (random.nextInt(plan.has(Feature.EXPECTED_MEMBERS) ? 7 : 5)) {
+        switch (random.nextInt(7)) {
             case 0, 1 ->
                 call(
                         instance,
@@ -96,7 +102,7 @@ final class MapWorkload extends Workload {
                                 expectEverywhere("a write arrives promptly", instance, key, reader -> has(reader, key));
                             }
                         }));
-            case 2 -> remove(instance, "key-" + random.nextInt(keys));
+            case 2 -> remove(instance, "key-" + (keys - random.nextInt(random.nextBoolean() ? keys : 20)));
             case 3 ->
                 call(
                         instance,
@@ -114,17 +120,33 @@ final class MapWorkload extends Workload {
                                 .add(1)
                                 .doOnSuccess(done -> additions.add(new Write(key, instance, now()))));
             }
-            case 5 ->
-                call(
-                        instance,
-                        "a majority write",
-                        PROMPT,
-                        map(instance)
-                                .put(key, "confirmed", Replicas.majority(), TIMEOUT)
-                                .doOnSuccess(done -> confirmed.add(key)),
-                        run.membership.unlessMinority(instance));
-            default -> readFromMajority(instance);
+            case 5 -> overwrite(instance);
+            default -> checkOverwrites(instance);
         }
+    }
+
+    /** Each instance counts in a key of its own. */
+    private void overwrite(Instance writer) {
+        Write write = new Write(Integer.toString(keys), writer, now());
+        call(
+                writer,
+                "put",
+                PROMPT,
+                latest(writer).put(writer.toString(), write.key).doOnSuccess(done -> overwrites.put(writer, write)));
+    }
+
+    private void checkOverwrites(Instance reader) {
+        overwrites.values().stream()
+                .filter(write -> timeline.hasReached(write.writer, reader, write.at))
+                .forEach(write -> audit.check(
+                        "an overwritten value does not return",
+                        hasOverwritten(reader, write),
+                        () -> reader + " lacks " + write + " at " + now()));
+    }
+
+    private static boolean hasOverwritten(Instance reader, Write write) {
+        String value = latest(reader).get(write.writer.toString());
+        return value != null && Integer.parseInt(value) >= Integer.parseInt(write.key);
     }
 
     private void remove(Instance instance, String key) {
@@ -136,22 +158,6 @@ final class MapWorkload extends Workload {
                     PROMPT,
                     map(instance).remove(key).doOnSuccess(done -> removals.add(new Write(key, instance, now()))));
         }
-    }
-
-    private void readFromMajority(Instance instance) {
-        List<String> earlier = List.copyOf(confirmed);
-        call(
-                instance,
-                "a majority read",
-                PROMPT,
-                map(instance)
-                        .caughtUp(Replicas.majority(), TIMEOUT)
-                        .doOnSuccess(done -> earlier.forEach(key -> audit.check(
-                                "a majority read sees a confirmed write",
-                                has(instance, key),
-                                () -> instance + " lacks " + key + " at " + now(),
-                                run.membership.unlessRefounded()))),
-                run.membership.unlessMinority(instance));
     }
 
     @Override
@@ -172,12 +178,31 @@ final class MapWorkload extends Workload {
                     !map(instance).containsKey(removal.key),
                     () -> instance + " has " + removal,
                     unlessLost(removal)));
+            overwrites
+                    .values()
+                    .forEach(write -> audit.check(
+                            "a write holds",
+                            hasOverwritten(instance, write),
+                            () -> instance + " lacks " + write,
+                            unlessLost(write)));
+            audit.check(
+                    "changes end with the latest state",
+                    map(instance).snapshot().keySet().equals(mirrors.get(instance)),
+                    instance::toString);
+            List<String> present = users(instance).snapshot().stream()
+                    .map(Present::key)
+                    .sorted()
+                    .toList();
+            audit.check(
+                    "presence shows the running members",
+                    present.equals(all.stream().map(Instance::toString).sorted().toList()),
+                    () -> instance + " shows " + present + " of " + all);
             long count = instance.node.counter("visits").value();
             audit.check(
                     "each addition counts once",
                     additions.size() <= count && count <= attemptedAdditions,
                     () -> instance + " counts " + count + " of " + additions.size(),
-                    unless("no copy survived", () -> surviving <= count && count <= attemptedAdditions));
+                    upTo("no copy survived", () -> surviving <= count && count <= attemptedAdditions));
         }
     }
 
@@ -198,6 +223,14 @@ final class MapWorkload extends Workload {
 
     private static ReplicatedMap<String, String> map(Instance instance) {
         return instance.node.map("orders", Codecs.utf8());
+    }
+
+    private static ReplicatedMap<String, String> latest(Instance instance) {
+        return instance.node.map("versions", Codecs.utf8());
+    }
+
+    private static Presence<String, String> users(Instance instance) {
+        return instance.node.presence("users", Codecs.utf8(), Codecs.utf8());
     }
 
     /** Often empty, and written concurrently. */

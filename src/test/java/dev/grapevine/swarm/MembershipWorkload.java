@@ -3,118 +3,120 @@ package dev.grapevine.swarm;
 import static dev.grapevine.swarm.Audit.unless;
 
 import dev.grapevine.faultcost.Figure.Column;
+import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.simulation.SimulationRandom;
-import dev.grapevine.swarm.Audit.Waiver;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.function.Supplier;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Checks readiness and views, and follows the conditions under which majorities are promised. */
+/** Checks readiness, views, events and metadata, and that a healed cluster has a majority. */
 final class MembershipWorkload extends Workload {
 
-    /** The instances that have had time to sync with the whole cluster, and so to vote. */
-    private final Set<Instance> settled = new HashSet<>();
+    /** The manual's longest time for a removal, when few instances can confirm it. */
+    private static final long SLOWEST_REMOVAL = 30_000;
 
-    private boolean mayBeRefounded;
-    private boolean mayNeedOperator;
-    private long mostPresent;
+    private int revision;
 
     MembershipWorkload(SwarmRun run) {
-        super(run, Column.REMOVAL);
-        Flux.interval(Duration.ofMillis(250), run.cluster.scheduler()).subscribe(tick -> sample(), run::fail);
-    }
-
-    private void sample() {
-        List<Instance> present = timeline.instances.stream()
-                .filter(instance -> instance.leftAt > now())
-                .toList();
-        for (Instance one : present) {
-            for (Instance other : present) {
-                if (one != other && !one.lists(other) && !haveCommonSeed(one, other, present)) {
-                    timeline.addStrangers(one, other);
-                }
-            }
-        }
-        boolean isConnected = timeline.isConnectedSince(now());
-        if (isConnected) {
-            settled.addAll(timeline.servingSince(now()));
-        }
-        long empty =
-                present.stream().filter(instance -> !settled.contains(instance)).count();
-        mostPresent = Math.max(mostPresent, present.size());
-        mayNeedOperator |= (plan.has(Feature.STORAGE) || mostPresent > plan.members())
-                && (!isConnected
-                        || (timeline.had(Fault.Kind.KILL, now()) && 2 * (present.size() - empty) <= mostPresent))
-                && present.size() < timeline.instances.size();
-        mayBeRefounded |= present.stream().anyMatch(instance -> instance.startedAt > 0)
-                && (empty == present.size() || (!isConnected && empty > plan.members() / 2));
-    }
-
-    private boolean haveCommonSeed(Instance one, Instance other, List<Instance> present) {
-        return present.stream()
-                .anyMatch(seed -> seed.host < run.seedMembers()
-                        && timeline.hasRoute(one, seed)
-                        && timeline.hasRoute(other, seed));
-    }
-
-    Waiver unlessRefounded() {
-        return unless("a majority started without the others", () -> mayBeRefounded);
-    }
-
-    /** After a kill or a separation, a majority is promised only once the cluster has regained its size. */
-    Waiver unlessMinority(Instance caller) {
-        long began = now();
-        return unless("too few voters", () -> {
-            boolean hasLostVoter = timeline.had(Fault.Kind.KILL, 0) || !timeline.isConnectedSince(0);
-            int needed =
-                    hasLostVoter || mayBeRefounded || caller.leftAt <= now() ? plan.members() : plan.members() / 2 + 1;
-            int serving = timeline.servingSince(began).size();
-            return plan.has(Feature.EXPECTED_MEMBERS) ? serving < needed || mayNeedOperator : serving == 0;
-        });
+        super(run, Column.MESSAGES);
     }
 
     @Override
     void start(Instance instance) {
-        sample();
+        Map<Instance, Long> removedAt = new HashMap<>();
+        instance.node
+                .membership()
+                .subscribe(
+                        event -> timeline.instances.stream()
+                                .filter(other -> other != instance
+                                        && event.member().origin().equals(other.origin))
+                                .forEach(other -> check(instance, other, event.type(), removedAt)),
+                        run::fail);
         // The founders wait for up to readyTimeout for a peer that vanished before it listed its stores.
         boolean isFounding = timeline.servingSince(now()).isEmpty();
-        Waiver awaitsState = unless(
-                "it waits for the members with the stored state",
-                () -> plan.has(Feature.STORAGE)
-                        && plan.has(Feature.EXPECTED_MEMBERS)
-                        && timeline.instances.stream()
-                                        .filter(other -> other.startedAt <= instance.startedAt && other.leftAt > now())
-                                        .count()
-                                < plan.members());
         call(
                 instance,
                 "ready",
                 8_000,
                 instance.node.ready(),
-                awaitsState,
+                unless(
+                        "it waits for the members with the stored state",
+                        () -> plan.has(Feature.STORAGE)
+                                && plan.has(Feature.EXPECTED_MEMBERS)
+                                && timeline.present().stream()
+                                                .filter(other -> other.startedAt <= instance.startedAt)
+                                                .filter(other -> timeline.isHealthy(other, instance.startedAt))
+                                                .count()
+                                        < plan.members()),
                 unless("it or another starting member has left", () -> timeline.instances.stream()
                         .anyMatch(other -> other.leftAt <= now()
                                 && other.exitedAt >= instance.startedAt - (isFounding ? 120_000 : 0)
                                 && other.readyAt > other.leftAt)));
     }
 
+    private void check(Instance observer, Instance other, MembershipEvent.Type type, Map<Instance, Long> removedAt) {
+        Supplier<String> detail = () -> observer + " saw " + type + " of " + other + " at " + now();
+        if (type == MembershipEvent.Type.DIED && !other.wasKilled && observer.readyAt < other.leftAt) {
+            audit.check(
+                    "only a fault causes a death",
+                    timeline.mayHaveRemoved(observer, other, now())
+                            || (other.leftAt <= now() && !timeline.isHealthy(other, other.leftAt)),
+                    detail);
+        }
+        if (type == MembershipEvent.Type.DIED || type == MembershipEvent.Type.LEFT) {
+            removedAt.put(other, now());
+        } else if (removedAt.containsKey(other)) {
+            long removed = removedAt.remove(other);
+            audit.check(
+                    "a member that has exited does not return",
+                    removed < other.exitedAt,
+                    detail,
+                    unless(
+                            "it had refuted a suspicion out of reach",
+                            () -> !timeline.wereConnected(observer, other, other.exitedAt, other.exitedAt)));
+        }
+    }
+
     @Override
     void act(Instance instance, SimulationRandom random) {
         compareView(instance);
+        if (random.nextInt(20) == 0 && instance.leftAt > now()) {
+            int updated = ++revision;
+            instance.node
+                    .updateMetadata(Map.of("revision", Integer.toString(updated)))
+                    .subscribe(null, stopped -> {});
+            expectEverywhere(
+                    "metadata arrives promptly",
+                    instance,
+                    "revision " + updated + " of " + instance,
+                    reader -> instance.leftAt <= now() || revision(reader, instance) >= updated);
+        }
+    }
+
+    private static int revision(Instance reader, Instance subject) {
+        return reader.node.members().stream()
+                .filter(member -> member.origin().equals(subject.origin))
+                .mapToInt(member -> Integer.parseInt(member.metadata().getOrDefault("revision", "0")))
+                .sum();
     }
 
     @Override
     void verify() {
-        timeline.servingSince(now()).forEach(this::compareView);
-        if (plan.has(Feature.EXPECTED_MEMBERS)) {
-            timeline.servingSince(now()).forEach(this::verifyMajority);
+        List<Instance> serving = timeline.servingSince(now());
+        for (Instance instance : serving) {
+            compareView(instance);
+            audit.check(
+                    "all know the latest metadata",
+                    serving.stream().allMatch(reader -> revision(reader, instance) == revision(instance, instance)),
+                    instance::toString);
+            if (plan.has(Feature.EXPECTED_MEMBERS)) {
+                verifyMajority(instance);
+            }
         }
-        mayNeedOperator = false;
     }
 
     /** Where the manual calls for an operator, the later checks show that its remedy works. */
@@ -125,13 +127,12 @@ final class MembershipWorkload extends Workload {
                 "a healed cluster has a majority",
                 hasMajority,
                 instance::toString,
-                unless("an operator had to retire lost voters", () -> mayNeedOperator));
+                run.voters.unlessOperatorIsNeeded());
         if (!hasMajority) {
             run.cluster.await(instance.node.retireAbsentMembers(), Duration.ofMinutes(1));
-            mayNeedOperator = false;
-            mayBeRefounded = true;
             run.cluster.advance(Duration.ofMillis(Timeline.RECOVERY));
         }
+        run.voters.majorityRestored(!hasMajority);
     }
 
     private void compareView(Instance instance) {
@@ -146,11 +147,28 @@ final class MembershipWorkload extends Workload {
                         "a view has every serving member",
                         instance.lists(other),
                         detail,
-                        timeline.unlessSeparatedSince(since));
-            } else if (other.exitedAt < since) {
+                        unless(
+                                "a fault separated them for long",
+                                () -> timeline.mayHaveRemoved(instance, other, since)),
+                        unless("a fault kept them from meeting", () -> !run.contacts.haveMet(instance, other)));
+            } else if (other.exitedAt < since && other.exitedAt > now() - 2 * SLOWEST_REMOVAL) {
                 audit.check(
-                        "an exit is detected", !instance.lists(other), detail, timeline.unlessSeparatedSince(since));
+                        "an exit is detected",
+                        !instance.lists(other),
+                        detail,
+                        unless("a fault hid it for less than a removal takes", () -> mayBeUndetected(instance, other)));
             }
         }
+    }
+
+    /** A member that was hidden at its exit must be found by probes, and so must one that a stale peer reports. */
+    private boolean mayBeUndetected(Instance observer, Instance exited) {
+        boolean hadWitnesses = timeline.hasHealthyMajority(exited.exitedAt);
+        long removal = hadWitnesses ? timeline.cost(Column.REMOVAL, exited.exitedAt) : SLOWEST_REMOVAL;
+        boolean wasHidden =
+                !timeline.wereConnected(observer, exited, exited.leftAt, exited.exitedAt + Timeline.TRANSFER);
+        return !timeline.isHealthy(observer, now() - removal)
+                || ((wasHidden || (exited.wasKilled && !hadWitnesses))
+                        && Math.max(exited.exitedAt, observer.readyAt) + removal > now());
     }
 }

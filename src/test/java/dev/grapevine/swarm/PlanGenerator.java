@@ -130,6 +130,7 @@ final class PlanGenerator {
                 switch (random.nextInt(8)) {
                     case 0 -> hosts(members, random.nextInt(1, members), 1);
                     case 1 -> hosts(members, 0, random.nextInt(1, members + 1));
+                    case 2 -> hosts(members, 0, kind.exits() && plan.has(Feature.STORAGE) ? members : 1);
                     default -> hosts(members, 0, 1);
                 };
         Plan struck = plan.fault(kind, at, duration, aim, hosts);

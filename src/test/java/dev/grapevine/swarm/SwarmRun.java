@@ -46,7 +46,8 @@ final class SwarmRun {
     final Timeline timeline;
     final Clocks clocks;
     final Audit audit = new Audit();
-    final MembershipWorkload membership;
+    final VoterModel voters;
+    final ContactModel contacts;
 
     /** A defect for the checkers to find: readers use their leases for this much longer than writers assume. */
     Duration leaseExcess = Duration.ZERO;
@@ -61,8 +62,10 @@ final class SwarmRun {
         cluster = startCluster();
         timeline = new Timeline(cluster, plan);
         clocks = new Clocks(cluster, plan);
-        membership = new MembershipWorkload(this);
-        workloads.add(membership);
+        voters = new VoterModel(plan, timeline);
+        contacts = new ContactModel(timeline, seedMembers());
+        Flux.interval(Duration.ofMillis(250), cluster.scheduler()).subscribe(tick -> sample(), this::fail);
+        workloads.add(new MembershipWorkload(this));
         use(plan.has(TOPICS) || plan.has(BACKPRESSURE), TopicWorkload::new);
         use(plan.has(MAPS), MapWorkload::new);
         use(plan.has(TTL), ExpiryWorkload::new);
@@ -119,7 +122,7 @@ final class SwarmRun {
         return started;
     }
 
-    int seedMembers() {
+    private int seedMembers() {
         return plan.has(ONE_SEED) ? 1 : Math.min(plan.members(), 2 + (int) (plan.seed() % 2));
     }
 
@@ -155,6 +158,7 @@ final class SwarmRun {
 
     private void start(Instance instance) {
         timeline.instances.add(instance);
+        sample();
         offer(Fault.Aim.JOINER, instance);
         instance.node.ready().subscribe(null, stopped -> {}, () -> {
             instance.readyAt = timeline.now();
@@ -166,6 +170,11 @@ final class SwarmRun {
                     SimulationRandom.derive(plan.seed(), workload.getClass().getSimpleName() + instance.host)));
         });
         workloads.forEach(workload -> workload.start(instance));
+    }
+
+    private void sample() {
+        contacts.sample();
+        voters.sample();
     }
 
     private void load(Instance instance, Workload workload, SimulationRandom random) {

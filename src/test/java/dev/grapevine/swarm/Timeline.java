@@ -79,11 +79,11 @@ final class Timeline {
 
     /** Returns whether no fault has struck an instance since a time. Of a partition, the larger side is healthy. */
     boolean isHealthy(Instance instance, long from) {
-        return !instance.wasKilled && !wasStruck(instance, from);
+        return !instance.wasKilled && !wasStruck(instance, from, now());
     }
 
-    private boolean wasStruck(Instance instance, long from) {
-        return during(from, Math.min(now(), instance.exitedAt))
+    boolean wasStruck(Instance instance, long from, long to) {
+        return during(from, Math.min(to, instance.exitedAt))
                 .anyMatch(outage -> outage.kind() != Fault.Kind.KILL
                         && outage.victims().test(instance.host)
                         && !isRelayed(outage, Math.min(from, outage.from())));
@@ -94,14 +94,18 @@ final class Timeline {
         long healthy = servingSince(from).stream()
                 .filter(instance -> isHealthy(instance, from))
                 .count();
+        return during(from, now()).findAny().isEmpty() || 2 * healthy > size(from);
+    }
+
+    /** Returns the size of which a majority is needed. A lost member counts until the others have recovered. */
+    long size(long from) {
         long members = instances.stream()
-                .filter(instance -> instance.leftAt > now()
+                .filter(instance -> instance.leftAt > from
                         || (instance.exitedAt >= from - RECOVERY && !isHealthy(instance, instance.leftAt)))
                 .mapToInt(instance -> instance.host)
                 .distinct()
                 .count();
-        return during(from, now()).findAny().isEmpty()
-                || 2 * healthy > Math.max(members, plan.has(Feature.EXPECTED_MEMBERS) ? plan.members() : 0);
+        return Math.max(members, plan.has(Feature.EXPECTED_MEMBERS) ? plan.members() : 0);
     }
 
     /** Progress is promised only among the healthy members, and only while they are a majority. */
@@ -122,6 +126,39 @@ final class Timeline {
         return !one.equals(other)
                 && during(from, now())
                         .anyMatch(outage -> outage.separates(one, other) && outage.mayCauseRemovalBy(now()));
+    }
+
+    /** Returns whether a broken link since a time may have made two instances work without each other. */
+    boolean wasPartitioned(Instance one, Instance other, long from) {
+        return during(from, now())
+                .anyMatch(outage ->
+                        outage.isOfNetwork() && outage.separates(one, other) && outage.mayCauseRemovalBy(now()));
+    }
+
+    /** Returns the last time at which a fault began or ended, or an instance became ready, left or exited. */
+    long lastEvent() {
+        long now = now();
+        return Stream.concat(
+                        outages.stream().flatMap(outage -> Stream.of(outage.from(), outage.to())),
+                        instances.stream()
+                                .flatMap(instance -> Stream.of(instance.readyAt, instance.leftAt, instance.exitedAt)))
+                .filter(time -> time <= now)
+                .reduce(0L, Math::max);
+    }
+
+    /** Returns the instances that have started, and have not begun to leave. */
+    List<Instance> present() {
+        return instances.stream().filter(instance -> instance.leftAt > now()).toList();
+    }
+
+    /** Returns whether what one instance held at a time has had the chance to reach another directly. */
+    boolean hasReached(Instance writer, Instance reader, long time) {
+        long end = time + TRANSFER;
+        return writer == reader
+                || (end <= now()
+                        && writer.served(time, end)
+                        && reader.served(time, end)
+                        && wereConnected(writer, reader, time, end));
     }
 
     List<Instance> servingSince(long from) {
