@@ -105,6 +105,18 @@ final class ClaimTable {
         replace(waiting.key(), new Entry(waiting.key(), waiting.claim(), waiting.seenAt(), waiting.lifetime(), true));
     }
 
+    /**
+     * Removes the expired claims of a name that this member has won, since a new member would respect each for another
+     * lease time. The winner's token is higher, so the floor need not rise. As in a sweep, heartbeats do not count.
+     */
+    void removeExpired(String name) {
+        for (Entry entry : named(name)) {
+            if (entry.isClaim() && entry.remaining(agenda.nanos()) <= 0) {
+                write(entry.key(), null);
+            }
+        }
+    }
+
     /** Returns the highest token that has been removed. */
     long floor() {
         return new Rivals(named(FLOOR)).highestToken();

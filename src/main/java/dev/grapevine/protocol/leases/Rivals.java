@@ -29,8 +29,12 @@ record Rivals(List<Entry> entries) {
             return claim.state() == State.HELD;
         }
 
+        boolean isClaim() {
+            return isHeld() || claim.state() == State.CLAIMED;
+        }
+
         boolean blocks(long now) {
-            return (isHeld() || claim.state() == State.CLAIMED) && remaining(now) > 0;
+            return isClaim() && remaining(now) > 0;
         }
     }
 

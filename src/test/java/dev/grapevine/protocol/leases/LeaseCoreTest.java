@@ -99,6 +99,31 @@ class LeaseCoreTest {
     }
 
     @Test
+    void aStopWithdrawsAClaimInFlight() {
+        step(0, () -> core.acquire(request(1)));
+
+        assertThat(step(1, () -> core.abort(true)))
+                .containsExactly(write(OWN, State.RELEASED, 0, 2, 0), new LeaseEffect.Refused(1, Reason.STOPPING));
+    }
+
+    @Test
+    void aWithdrawnClaimIsNotGrantedToALaterRequest() {
+        step(0, () -> core.acquire(request(1)));
+        step(1, () -> core.abort(true));
+        step(1, () -> core.acquire(request(2)));
+
+        assertThat(confirm(2, 1)).noneMatch(Granted.class::isInstance);
+    }
+
+    @Test
+    void theNextHolderRemovesAnExpiredClaimSoThatNewMembersDoNotWaitForIt() {
+        observe(0, write(RIVAL, State.HELD, 7, 1, 0));
+        step(9_500, () -> core.acquire(request(1)));
+
+        assertThat(confirm(9_501, 1)).containsExactly(new Write(RIVAL, null), new Granted(1, 8, at(9_500)));
+    }
+
+    @Test
     void aMemberNeedsNoTimerWhileThereIsNothingToSweep() {
         observe(0);
         assertThat(core.untilStep()).isEqualTo(Long.MAX_VALUE);
