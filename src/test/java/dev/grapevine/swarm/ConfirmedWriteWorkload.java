@@ -71,7 +71,15 @@ final class ConfirmedWriteWorkload extends Workload {
                     history.set(index, history.get(index).withEnd(now()));
                     readElsewhere(key, random);
                 }),
-                run.voters.unlessMinority());
+                run.voters.unlessMinority(),
+                Audit.unless(
+                        "a leaving member's write met another",
+                        () -> writer.leftAt <= now()
+                                && history.stream()
+                                                .filter(other -> other.end()
+                                                        >= history.get(index).start())
+                                                .count()
+                                        > 1));
     }
 
     private void readElsewhere(int key, SimulationRandom random) {

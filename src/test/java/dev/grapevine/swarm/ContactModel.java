@@ -1,7 +1,9 @@
 package dev.grapevine.swarm;
 
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
@@ -9,11 +11,15 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class ContactModel {
 
+    /** The time that a new instance gets to join. */
+    private static final long MEETING = 1_500;
+
     private record Pair(Instance one, Instance other) {}
 
     private final Timeline timeline;
     private final int seeds;
     private final Set<Pair> met = new HashSet<>();
+    private final Map<Pair, Outage> strangers = new HashMap<>();
 
     ContactModel(Timeline timeline, int seeds) {
         this.timeline = timeline;
@@ -23,24 +29,27 @@ final class ContactModel {
     /** Call it several times a second, and when an instance starts. */
     void sample() {
         List<Instance> present = timeline.present();
-        long since = timeline.now() - Timeline.TRANSFER;
-        for (Instance one : present) {
-            for (Instance other : present) {
-                if (haveMet(one, other)) {
-                    continue;
-                }
-                List<Instance> introducers = present.stream()
-                        .filter(third -> knows(one, third) && knows(other, third))
-                        .toList();
-                if (introducers.stream()
-                        .noneMatch(third -> timeline.hasRoute(one, third) && timeline.hasRoute(other, third))) {
-                    timeline.addStrangers(one, other);
-                } else if (introducers.stream()
-                                .anyMatch(third -> wereInTouch(one, third, since) && wereInTouch(other, third, since))
-                        && wereInTouch(one, other, since)) {
-                    met.add(new Pair(one, other));
+        for (int i = 0; i < present.size(); i++) {
+            for (Instance older : present.subList(0, i)) {
+                if (!haveMet(present.get(i), older)) {
+                    introduce(present.get(i), older, present);
                 }
             }
+        }
+    }
+
+    private void introduce(Instance younger, Instance older, List<Instance> present) {
+        List<Instance> introducers = present.stream()
+                .filter(third -> knows(younger, third) && knows(older, third))
+                .filter(third -> timeline.hasRoute(younger, third) && timeline.hasRoute(older, third))
+                .toList();
+        if (introducers.isEmpty()) {
+            strangers.compute(
+                    new Pair(younger, older), (pair, earlier) -> timeline.addStrangers(younger, older, earlier));
+        } else if (wereInTouch(younger, older)
+                && introducers.stream().anyMatch(third -> wereInTouch(younger, third) && wereInTouch(older, third))) {
+            met.add(new Pair(younger, older));
+            met.add(new Pair(older, younger));
         }
     }
 
@@ -52,7 +61,8 @@ final class ContactModel {
         return other.host < seeds || haveMet(instance, other);
     }
 
-    private boolean wereInTouch(Instance one, Instance other, long since) {
+    private boolean wereInTouch(Instance one, Instance other) {
+        long since = timeline.now() - MEETING;
         return Math.max(one.startedAt, other.startedAt) <= since
                 && timeline.wereConnected(one, other, since, timeline.now());
     }

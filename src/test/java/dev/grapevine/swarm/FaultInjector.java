@@ -22,6 +22,9 @@ final class FaultInjector {
     /** An aimed fault that finds no target within this time strikes a random host. */
     private static final long MAX_AIMING = 3_000;
 
+    /** The longest time from finding a target to striking it. */
+    private static final long MAX_LAG = 100;
+
     private final SwarmRun run;
     private final SimulatedCluster cluster;
     private final Timeline timeline;
@@ -49,7 +52,7 @@ final class FaultInjector {
             return Mono.just(fault);
         }
         SimulationRandom random = SimulationRandom.derive(run.plan.seed(), "aim" + fault.at());
-        Duration lag = Duration.ofNanos(random.nextLong(random.nextInt(4) > 0 ? 5_000_000 : 100_000_000));
+        Duration lag = Duration.ofNanos(random.nextLong(random.nextInt(4) > 0 ? 5_000_000 : MAX_LAG * 1_000_000));
         return run.targets(fault.aim())
                 .map(target -> target.host)
                 .filter(host -> host != spare)
@@ -210,13 +213,19 @@ final class FaultInjector {
             instance.delay(0)
                     .then(node.start())
                     .then(instance.delay(1)) // the simulator fails if a stop overtakes its own call of start()
-                    .then(lastRequests > 0 ? node.leave().then(instance.delay(lastRequests)) : Mono.empty())
+                    .then(lastRequests > 0 ? node.leave().then(finishRequests(instance, lastRequests)) : Mono.empty())
                     .doOnSuccess(done -> run.makeLastCalls(instance))
                     .then(node.stop())
                     .then(instance.delay(1)) // for the results of the last calls, which a real stop awaits
                     .subscribe(done -> stopped(instance, timeline.now() - instance.leftAt - lastRequests), run::fail);
         }
         return instance.exited.asMono();
+    }
+
+    private Mono<?> finishRequests(Instance leaver, long millis) {
+        return leaver.delay(millis - MAX_LAG)
+                .doOnNext(due -> run.offer(Fault.Aim.LEAVER, leaver))
+                .then(leaver.delay(MAX_LAG));
     }
 
     private void stopped(Instance instance, long took) {

@@ -40,6 +40,8 @@ enum Feature {
     BROWSER_STREAMS,
     SESSIONS,
     SPRING_CACHES,
+    /** The log of recent operations is too short for most repairs, as it is after many writes. */
+    SHORT_LOG,
     /** Instances call more often, and until the moment that they stop. */
     BUSY;
 

@@ -32,6 +32,7 @@ final class LeaseWorkload extends Workload {
     private static final Duration ONCE = Duration.ofHours(1);
     private static final Duration WAIT = Duration.ofSeconds(5);
     private static final long LEASE_TIME = 10_000;
+    private static final long SWEEP = 60_000;
     private static final String LEADER = "leader";
     private static final String LOCK = "lock";
 
@@ -44,7 +45,7 @@ final class LeaseWorkload extends Workload {
     }
 
     /** A call that may have claimed a name. */
-    private record Claim(Instance caller, long from, long to) {}
+    private record Claim(Instance caller, long from, long to, boolean wasGranted) {}
 
     private final List<Term> working = new ArrayList<>();
     private final Map<String, Term> latest = new HashMap<>();
@@ -112,7 +113,10 @@ final class LeaseWorkload extends Workload {
     private Waiver[] waivers(Instance earlier, Instance later, long since, Waiver... others) {
         Waiver partition = unless(
                 "all() in a partition",
-                () -> !plan.has(Feature.EXPECTED_MEMBERS) && timeline.wasPartitioned(earlier, later, since));
+                () -> !plan.has(Feature.EXPECTED_MEMBERS)
+                        && timeline.instances.stream()
+                                .filter(other -> other == earlier || (!earlier.isRunning() && other.exitedAt >= since))
+                                .anyMatch(other -> timeline.wasPartitioned(other, later, since)));
         return Stream.concat(Stream.of(partition, run.voters.unlessRefoundedSince(since)), Stream.of(others))
                 .toArray(Waiver[]::new);
     }
@@ -147,7 +151,7 @@ final class LeaseWorkload extends Workload {
     private Mono<Boolean> once(Instance caller, String name) {
         long began = now();
         return leases(caller).once(name, ONCE).doOnNext(isFirst -> {
-            Claim first = isFirst ? firstCallers.put(name, new Claim(caller, began, now())) : null;
+            Claim first = isFirst ? firstCallers.put(name, new Claim(caller, began, now(), true)) : null;
             if (first != null) {
                 audit.check(
                         "a name has one first caller",
@@ -172,12 +176,16 @@ final class LeaseWorkload extends Workload {
         long began = now();
         List<Claim> history = claims.computeIfAbsent(name, first -> new ArrayList<>());
         int index = history.size();
-        history.add(new Claim(caller, began, Instance.NEVER));
+        history.add(new Claim(caller, began, Instance.NEVER, false));
         call(
                 caller,
                 call,
                 name.equals(LOCK) ? 4 * PROMPT : 2 * PROMPT,
-                claim.doOnTerminate(() -> history.set(index, new Claim(caller, began, now()))),
+                claim.doOnTerminate(() -> {
+                    Term term = latest.get(name);
+                    boolean wasGranted = term != null && term.holder == caller && term.at >= began;
+                    history.set(index, new Claim(caller, began, now(), wasGranted));
+                }),
                 run.voters.unlessMinority(),
                 unlessAllAwaitsVictim(began),
                 unlessStruckClaimant(name, began),
@@ -190,22 +198,38 @@ final class LeaseWorkload extends Workload {
                 "all() waits for a struck member",
                 () -> !plan.has(Feature.EXPECTED_MEMBERS)
                         && timeline.during(since, now())
-                                .anyMatch(outage -> outage.separates()
-                                        && (outage.slowsHost()
-                                                || outage.isOfPair()
-                                                || outage.to() <= now()
-                                                || outage.from() + outage.cost(Column.REMOVAL) > since)));
+                                .anyMatch(outage -> outage.kind() == Fault.Kind.FULL_DISK
+                                        ? plan.has(Feature.SYNC_ALWAYS)
+                                        : outage.separates()
+                                                && (outage.slowsHost()
+                                                        || outage.isOfPair()
+                                                        || outage.to() <= now()
+                                                        || outage.from() + outage.cost(Column.REMOVAL) > since)));
     }
 
     /** The locks of a struck instance stay taken for the lease time. */
     private Waiver unlessStruckClaimant(String name, long since) {
         return unless("a struck member had claimed it", () -> claims.get(name).stream()
-                .filter(claim -> Math.min(claim.to, claim.caller.exitedAt) + LEASE_TIME >= since)
-                .anyMatch(claim -> claim.caller.isRunning()
-                        ? timeline.wasStruck(claim.caller, claim.from, claim.to)
-                                && !timeline.isHealthy(claim.caller, since)
-                        : timeline.wasStruck(claim.caller, claim.from, claim.to)
-                                || (claim.caller.wasKilled && claim.to + PROMPT >= claim.caller.exitedAt)));
+                .filter(claim -> claim.caller.isRunning()
+                        ? claim.to + LEASE_TIME >= since && !timeline.isHealthy(claim.caller, since)
+                        : expiry(name, claim) >= since)
+                .anyMatch(claim -> timeline.wasStruck(claim.caller, claim.from, claim.to)
+                        || (claim.caller.wasKilled && claim.to + PROMPT >= claim.caller.exitedAt)));
+    }
+
+    /** A new member counts from its own start, unless the claim was removed: by the next holder, or after a minute. */
+    private long expiry(String name, Claim lost) {
+        long end = Math.min(lost.to, lost.caller.exitedAt);
+        long removedAt = claims.get(name).stream()
+                .filter(claim -> claim.wasGranted && claim.from > end + PROMPT)
+                .mapToLong(claim -> claim.to + Timeline.TRANSFER)
+                .min()
+                .orElse(Instance.NEVER);
+        return LEASE_TIME
+                + timeline.instances.stream()
+                        .filter(joiner -> joiner.startedAt <= Math.min(removedAt, end + SWEEP))
+                        .mapToLong(joiner -> Math.min(joiner.readyAt, joiner.exitedAt))
+                        .reduce(end, Math::max);
     }
 
     /** Each fault or leave may take the lease from its next holder, so the time counts from the latest. */

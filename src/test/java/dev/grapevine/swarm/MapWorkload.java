@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** Writes keys once and removes some of them, overwrites others, counts, and tracks presence. */
 final class MapWorkload extends Workload {
@@ -65,6 +66,9 @@ final class MapWorkload extends Workload {
                             }
                         },
                         run::fail);
+        timeline.predecessor(instance)
+                .ifPresent(predecessor ->
+                        instance.node.bind().subscribe(null, stopped -> {}, () -> verifyDisk(instance, predecessor)));
         List<Instance> sources = timeline.servingSince(now());
         List<Write> held = puts.stream()
                 .filter(put -> sources.stream().allMatch(source -> has(source, put.key)))
@@ -72,6 +76,21 @@ final class MapWorkload extends Workload {
         if (!sources.isEmpty()) {
             instance.node.ready().subscribe(null, stopped -> {}, () -> verifyInitialSync(instance, sources, held));
         }
+    }
+
+    /** Runs before the instance joins, so that no peer can hide a loss. */
+    private void verifyDisk(Instance instance, Instance predecessor) {
+        Predicate<Write> isStored = write -> write.writer == predecessor && write.at <= predecessor.storedUntil;
+        puts.stream()
+                .filter(isStored)
+                .forEach(put -> audit.check(
+                        "a restart finds what was stored", has(instance, put.key), () -> instance + " lacks " + put));
+        removals.stream()
+                .filter(isStored)
+                .forEach(removal -> audit.check(
+                        "a restart finds what was stored",
+                        !map(instance).containsKey(removal.key),
+                        () -> instance + " has " + removal));
     }
 
     private void verifyInitialSync(Instance instance, List<Instance> sources, List<Write> held) {

@@ -41,7 +41,7 @@ record Outage(
     }
 
     boolean separates(Instance one, Instance other) {
-        return separates() && affects.test(one.host, other.host);
+        return separates() && to >= Math.max(one.startedAt, other.startedAt) && affects.test(one.host, other.host);
     }
 
     boolean isOfNetwork() {
@@ -56,10 +56,13 @@ record Outage(
         return kind == Fault.Kind.PARTITION_PAIR || kind == Fault.Kind.REJECT_PAIR;
     }
 
+    boolean refusesConnections() {
+        return kind == Fault.Kind.REJECT || kind == Fault.Kind.REJECT_PAIR;
+    }
+
     /** A refused connection looks like a kill, and a silence must last. */
     boolean mayCauseRemovalBy(long time) {
-        return kind == Fault.Kind.REJECT
-                || kind == Fault.Kind.REJECT_PAIR
+        return refusesConnections()
                 || kind == Fault.Kind.FORGET_CONNECTIONS
                 || (separates() && Math.min(time, to + (to - onset) / 4) - onset > SUSPICION);
     }

@@ -80,11 +80,13 @@ final class PlanGenerator {
             kinds.add(KINDS.get((int) ((turn + i * (CYCLE / Feature.WORKLOADS.size())) % KINDS.size())));
         }
         kinds.add(pick(List.of(Kind.PARTITION, Kind.PAUSE), random));
-        kinds.add(pick(List.of(Kind.KILL, Kind.POWER_CUT, Kind.LEAVE_AND_STOP), random));
         Set<Feature> features = drawFeatures(Feature.WORKLOADS.get((int) (seed % Feature.WORKLOADS.size())), random);
         if (kinds.contains(Kind.FULL_DISK) || kinds.contains(Kind.LOSE_DISK)) {
             features.add(Feature.STORAGE);
         }
+        // Only a power cut tells the sync policies apart.
+        boolean isSynced = features.contains(Feature.STORAGE) && features.contains(Feature.SYNC_ALWAYS);
+        kinds.add(isSynced ? Kind.POWER_CUT : pick(List.of(Kind.KILL, Kind.POWER_CUT, Kind.LEAVE_AND_STOP), random));
         int members = pick(List.of(2, 3, 3, 3, 3, 4, 5, 5), random);
         Plan plan = Plan.plan(seed, members, features.toArray(Feature[]::new));
         long at = 8_000;
@@ -105,13 +107,17 @@ final class PlanGenerator {
             features.add(pick(Feature.WORKLOADS, random));
         }
         for (Feature setting : List.of(
-                Feature.EXPECTED_MEMBERS, Feature.ONE_SEED, Feature.STORAGE, Feature.SYNC_ALWAYS, Feature.CLOCK_SKEW)) {
+                Feature.EXPECTED_MEMBERS,
+                Feature.STORAGE,
+                Feature.SYNC_ALWAYS,
+                Feature.CLOCK_SKEW,
+                Feature.SHORT_LOG)) {
             if (random.nextBoolean()) {
                 features.add(setting);
             }
         }
-        for (Feature setting :
-                List.of(Feature.LARGE_PAYLOADS, Feature.ZONES, Feature.STABLE_IDS, Feature.LOW_MAX_PEERS)) {
+        for (Feature setting : List.of(
+                Feature.ONE_SEED, Feature.LARGE_PAYLOADS, Feature.ZONES, Feature.STABLE_IDS, Feature.LOW_MAX_PEERS)) {
             if (random.nextInt(4) == 0) {
                 features.add(setting);
             }

@@ -107,10 +107,15 @@ final class SwarmRun {
         if (plan.has(BACKPRESSURE)) {
             builder.backlogBytes(TopicWorkload.BACKLOG_BYTES);
         }
+        NodeSettings settings = NodeSettings.defaults();
         if (plan.has(LOW_MAX_PEERS)) {
-            builder.settings(NodeSettings.defaults()
-                    .withOverlay(overlay -> overlay.withMaxPeers(4).withViews(views -> views.withViews(4, 12))));
+            settings =
+                    settings.withOverlay(overlay -> overlay.withMaxPeers(4).withViews(views -> views.withViews(4, 12)));
         }
+        if (plan.has(Feature.SHORT_LOG)) {
+            settings = settings.withAntiEntropy(stores -> stores.withLogBytes(2_048));
+        }
+        builder.settings(settings);
         SimulatedCluster started = builder.start();
         started.crash(plan.members()); // the spare host, which must exist so that partitions include it
         if (plan.has(STORAGE) && plan.has(OLD_CLUSTER)) {
@@ -192,7 +197,6 @@ final class SwarmRun {
             SimulationRandom random = SimulationRandom.derive(plan.seed(), "last calls of " + instance);
             workloads.forEach(workload -> workload.act(instance, random));
         }
-        offer(Fault.Aim.LEAVER, instance);
         instance.makesCalls = false;
     }
 

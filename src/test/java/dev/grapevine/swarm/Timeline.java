@@ -9,9 +9,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** What happened to the instances and the network, from which the workloads derive what was promised. */
 final class Timeline {
@@ -48,7 +50,7 @@ final class Timeline {
     void add(Fault.Kind kind, long duration, IntPredicate victims, BiPredicate<Integer, Integer> affects) {
         long onset = outages.stream()
                 .filter(earlier -> earlier.separates() && earlier.to() + CONTINUATION >= now())
-                .mapToLong(Outage::onset)
+                .mapToLong(earlier -> earlier.onset() - (earlier.refusesConnections() ? Outage.SUSPICION : 0))
                 .min()
                 .orElse(now());
         outages.add(new Outage(kind, onset, now(), now() + duration, victims, affects));
@@ -59,17 +61,22 @@ final class Timeline {
         add(kind, duration, victim -> victim == host, (a, b) -> a == host || b == host);
     }
 
-    /** Records that two instances cannot find each other now, which separates them as a partition does. */
-    void addStrangers(Instance one, Instance other) {
-        boolean isRecorded = outages.stream()
-                .anyMatch(outage -> outage.to() > now() - TRANSFER
-                        && outage.recovery() == RECOVERY
-                        && outage.separates(one, other));
-        if (!isRecorded) {
-            IntPredicate isEither = host -> host == one.host || host == other.host;
-            BiPredicate<Integer, Integer> affects = (a, b) -> !a.equals(b) && isEither.test(a) && isEither.test(b);
-            outages.add(new Outage(Fault.Kind.PARTITION, now() - RECOVERY, now(), now(), isEither, affects));
-        }
+    /**
+     * Records that a new instance cannot find an older one now, which separates them as a partition does. Returns the
+     * outage, which the next call for them extends.
+     */
+    Outage addStrangers(Instance younger, Instance older, @Nullable Outage earlier) {
+        long from =
+                earlier != null && earlier.overlaps(now(), now()) && outages.remove(earlier) ? earlier.from() : now();
+        Outage outage = new Outage(
+                Fault.Kind.PARTITION,
+                from - CONTINUATION,
+                from,
+                now(),
+                host -> host == younger.host,
+                (a, b) -> (a == younger.host && b == older.host) || (a == older.host && b == younger.host));
+        outages.add(outage);
+        return outage;
     }
 
     /** Returns whether no fault separates two instances at this moment. */
@@ -86,6 +93,7 @@ final class Timeline {
         return during(from, Math.min(to, instance.exitedAt))
                 .anyMatch(outage -> outage.kind() != Fault.Kind.KILL
                         && outage.victims().test(instance.host)
+                        && outage.to() >= instance.startedAt
                         && !isRelayed(outage, Math.min(from, outage.from())));
     }
 
@@ -144,6 +152,13 @@ final class Timeline {
                                 .flatMap(instance -> Stream.of(instance.readyAt, instance.leftAt, instance.exitedAt)))
                 .filter(time -> time <= now)
                 .reduce(0L, Math::max);
+    }
+
+    /** Returns the previous instance on the same host. */
+    Optional<Instance> predecessor(Instance instance) {
+        return instances.subList(0, instances.indexOf(instance)).stream()
+                .filter(earlier -> earlier.host == instance.host)
+                .reduce((first, later) -> later);
     }
 
     /** Returns the instances that have started, and have not begun to leave. */
@@ -303,10 +318,17 @@ final class Timeline {
                 && later.stream()
                         .anyMatch(peer -> peer.served(holder.leftAt, holder.exitedAt)
                                 && (holder.seen.size() > 1 || peer.startedAt + TRANSFER <= holder.leftAt)
-                                && wereConnected(holder, peer, holder.leftAt, holder.exitedAt))
+                                && canHandOver(holder, peer))
                 && instances.stream()
                         .filter(peer ->
                                 peer != holder && peer.startedAt <= holder.exitedAt && peer.exitedAt >= holder.leftAt)
                         .allMatch(peer -> later.contains(peer) ? survives(peer, holder.exitedAt) : !peer.wasKilled);
+    }
+
+    /** The handover outlasts a short fault. */
+    private boolean canHandOver(Instance leaver, Instance peer) {
+        return during(leaver.leftAt, leaver.exitedAt)
+                .filter(outage -> outage.separates(leaver, peer))
+                .noneMatch(outage -> outage.mayCauseRemovalBy(outage.to()));
     }
 }

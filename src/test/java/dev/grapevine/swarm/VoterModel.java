@@ -70,9 +70,7 @@ final class VoterModel {
 
     private boolean hasClusterState(Instance instance) {
         return voters.containsKey(instance)
-                || timeline.instances.stream()
-                        .filter(earlier -> earlier.host == instance.host && earlier.startedAt < instance.startedAt)
-                        .reduce((first, later) -> later)
+                || timeline.predecessor(instance)
                         .filter(predecessor -> predecessor.hasCompleteDisk && hasClusterState(predecessor))
                         .isPresent();
     }
