@@ -78,7 +78,8 @@ final class FaultInjector {
                         .then(stop(spare));
             case SCALE_OUT -> start(spare).then(delay(fault.duration())).then(stop(spare));
             case STOP, LEAVE_AND_STOP, STOP_AND_KILL, KILL, POWER_CUT, LOSE_DISK ->
-                hosts.flatMap(host ->
+                hosts.filter(cluster::isRunning)
+                        .flatMap(host ->
                                 end(host, fault).then(delay(fault.duration())).then(start(host)))
                         .then();
             case PARTITION, ONE_WAY, REJECT ->

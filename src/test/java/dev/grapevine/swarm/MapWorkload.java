@@ -69,6 +69,7 @@ final class MapWorkload extends Workload {
         timeline.predecessor(instance)
                 .ifPresent(predecessor ->
                         instance.node.bind().subscribe(null, stopped -> {}, () -> verifyDisk(instance, predecessor)));
+        instance.exited.asMono().subscribe(null, run::fail, () -> verifyHandover(instance));
         List<Instance> sources = timeline.servingSince(now());
         List<Write> held = puts.stream()
                 .filter(put -> sources.stream().allMatch(source -> has(source, put.key)))
@@ -76,6 +77,20 @@ final class MapWorkload extends Workload {
         if (!sources.isEmpty()) {
             instance.node.ready().subscribe(null, stopped -> {}, () -> verifyInitialSync(instance, sources, held));
         }
+    }
+
+    private void verifyHandover(Instance leaver) {
+        List<Instance> running =
+                timeline.instances.stream().filter(Instance::isRunning).toList();
+        puts.stream()
+                .filter(put -> put.writer == leaver && !leaver.wasKilled && put.at >= leaver.leftAt - Timeline.TRANSFER)
+                .forEach(put -> audit.check(
+                        "a stop ends after its handover",
+                        running.stream().anyMatch(peer -> has(peer, put.key)),
+                        () -> "nobody has " + put + " at " + now(),
+                        unless("it could reach no member that stayed", () -> !timeline.hadHeir(leaver)),
+                        unless("its heir was killed", () -> timeline.instances.stream()
+                                .anyMatch(peer -> peer.wasKilled && peer.exitedAt >= put.at))));
     }
 
     /** Runs before the instance joins, so that no peer can hide a loss. */

@@ -40,8 +40,15 @@ record Outage(
         return kind != Fault.Kind.FULL_DISK && kind != Fault.Kind.KILL;
     }
 
+    /** An instance that starts after the fault need not recover from it, but may have to wait for a victim. */
     boolean separates(Instance one, Instance other) {
-        return separates() && to >= Math.max(one.startedAt, other.startedAt) && affects.test(one.host, other.host);
+        return separates()
+                && affects.test(one.host, other.host)
+                && (to >= Math.max(one.startedAt, other.startedAt) || strikes(one) || strikes(other));
+    }
+
+    boolean strikes(Instance instance) {
+        return victims.test(instance.host) && to >= instance.startedAt;
     }
 
     boolean isOfNetwork() {

@@ -98,7 +98,9 @@ final class PlanGenerator {
             at += drawInterval(kind, duration, random);
         }
         // A member that stays away makes the others do without their seed, or without a spare vote.
-        return random.nextInt(3) > 0 ? plan : plan.fault(Kind.KILL, random.nextLong(at / 2), at / 3, 0);
+        return random.nextInt(6) > 0 && !plan.has(Feature.ONE_SEED)
+                ? plan
+                : plan.fault(Kind.KILL, random.nextLong(at / 2), at / 4, 0);
     }
 
     private static Set<Feature> drawFeatures(Feature workload, SimulationRandom random) {

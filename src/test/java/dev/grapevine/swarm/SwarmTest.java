@@ -15,41 +15,75 @@ import dev.grapevine.TestScale;
 import dev.grapevine.simulation.FaultSchedule;
 import dev.grapevine.simulation.Seeds;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongFunction;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("ci")
 class SwarmTest {
 
+    private static final int AIMED_CI_SEEDS = 2 * PlanGenerator.CYCLE;
+
+    private static final Audit TOTAL = new Audit();
+
     /** Shrinking takes dozens of runs, and one bug usually fails many seeds. */
-    private final Set<String> shrunkPromises = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean hasShrunk = new AtomicBoolean();
+
+    @AfterAll
+    static void printReport() {
+        System.out.println(TOTAL);
+    }
 
     @Test
     void theGuaranteesHoldForRandomFeaturesSettingsAndFaults() {
-        Audit total = new Audit();
-        try {
-            Seeds.run("SwarmTest", Long.getLong("grapevine.swarm.firstSeed", 1), TestScale.seeds(40, 2_000), seed -> {
-                Plan plan = PlanGenerator.mixed(seed);
-                Audit audit = new SwarmRun(plan).execute().audit;
-                total.add(audit);
-                assertThat(audit.violations)
-                        .withFailMessage(() -> describe(plan, audit))
-                        .isEmpty();
-            });
-        } finally {
-            System.out.println(total);
+        verify(TestScale.seeds(40, 2_000), PlanGenerator::mixed);
+    }
+
+    @Test
+    void theGuaranteesHoldUnderAimedAndRepeatedFaults() {
+        verify(TestScale.seeds(AIMED_CI_SEEDS, 1_000), PlanGenerator::aimed);
+    }
+
+    @Test
+    void everyWorkloadMeetsEveryKindOfFaultWithinTheSeedsOfCi() {
+        List<Plan> plans = LongStream.rangeClosed(1, AIMED_CI_SEEDS)
+                .mapToObj(PlanGenerator::aimed)
+                .toList();
+        for (Feature workload : Feature.WORKLOADS) {
+            assertThat(plans)
+                    .filteredOn(plan -> plan.has(workload))
+                    .flatMap(Plan::faults)
+                    .map(Fault::kind)
+                    .as("the faults of %s", workload)
+                    .contains(Fault.Kind.values());
         }
+    }
+
+    private void verify(int seeds, LongFunction<Plan> generator) {
+        Seeds.run("SwarmTest", Long.getLong("grapevine.swarm.firstSeed", 1), seeds, seed -> {
+            Plan plan = generator.apply(seed);
+            Audit audit = new SwarmRun(plan).execute().audit;
+            TOTAL.add(audit);
+            assertThat(audit.violations)
+                    .withFailMessage(() -> describe(plan, audit))
+                    .isEmpty();
+        });
     }
 
     private String describe(Plan plan, Audit audit) {
         String promise = audit.violations.keySet().iterator().next();
-        Plan shrunk = shrunkPromises.add(promise)
+        Plan shrunk = hasShrunk.compareAndSet(false, true)
                 ? Shrinker.shrink(plan, smaller -> violations(smaller).containsKey(promise))
                 : plan;
-        return "%s%nFor SwarmRegressionTest:%nverify(%s);".formatted(violations(shrunk), shrunk);
+        return "%s%nFor SwarmRegressionTest:%nverify(%s);"
+                .formatted(shrunk.equals(plan) ? audit.violations : violations(shrunk), shrunk);
     }
 
     private static Map<String, String> violations(Plan plan) {
@@ -87,6 +121,37 @@ class SwarmTest {
         assertThat(violations(plan)).isEmpty();
         assertThat(defective.execute().audit.violations)
                 .containsOnlyKeys(LatestReadWorkload.PROMISE, HibernateWorkload.PROMISE);
+    }
+
+    @Test
+    void anAimedFaultStrikesTheHolderOfALease() {
+        for (long seed = 1; seed <= 4; seed++) {
+            SwarmRun run = new SwarmRun(plan(seed, 5, LEASES).fault(KILL, 10_000, 1_000, Fault.Aim.HOLDER, 0));
+            List<Instance> holders = new ArrayList<>();
+            run.targets(Fault.Aim.HOLDER)
+                    .filter(holder -> run.timeline.now() >= 10_000)
+                    .subscribe(holders::add);
+
+            assertThat(run.execute().timeline.instances)
+                    .filteredOn(instance -> instance.wasKilled)
+                    .containsExactly(holders.get(0));
+        }
+    }
+
+    @Test
+    void theReportShowsTheShareOfChecksThatCouldNotHaveFailed() {
+        Audit audit = new Audit();
+        audit.check("p", true, () -> "", Audit.unless("wide", () -> true), Audit.upTo("bounded", () -> true));
+        audit.check("p", true, () -> "", Audit.unless("wide", () -> false), Audit.upTo("bounded", () -> true));
+        audit.check("p", false, () -> "", Audit.unless("wide", () -> false), Audit.upTo("bounded", () -> true));
+        audit.check("p", false, () -> "too large", Audit.upTo("bounded", () -> false));
+
+        assertThat(audit.violations).containsExactly(Map.entry("p", "too large"));
+        assertThat(audit.toString().lines())
+                .containsExactly(
+                        "p: 4 checks, 25.0 % could not have failed",
+                        "    bounded: applies to 25.0 %, excused 1, alone 1",
+                        "    wide: applies to 25.0 %, excused 0, alone 0");
     }
 
     @Test

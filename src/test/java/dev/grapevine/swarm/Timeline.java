@@ -92,8 +92,7 @@ final class Timeline {
     boolean wasStruck(Instance instance, long from, long to) {
         return during(from, Math.min(to, instance.exitedAt))
                 .anyMatch(outage -> outage.kind() != Fault.Kind.KILL
-                        && outage.victims().test(instance.host)
-                        && outage.to() >= instance.startedAt
+                        && outage.strikes(instance)
                         && !isRelayed(outage, Math.min(from, outage.from())));
     }
 
@@ -308,27 +307,27 @@ final class Timeline {
         return -1;
     }
 
-    /**
-     * A stopping member may choose any peer, so the data of each must survive. One that has never met another finds a
-     * late seed only with its next dial.
-     */
+    /** A stopping member may choose any peer, so the data of each must survive. */
     private boolean isHandedOver(Instance holder, List<Instance> later) {
         return !holder.wasKilled
                 && holder.readyAt < holder.leftAt
-                && later.stream()
-                        .anyMatch(peer -> peer.served(holder.leftAt, holder.exitedAt)
-                                && (holder.seen.size() > 1 || peer.startedAt + TRANSFER <= holder.leftAt)
-                                && canHandOver(holder, peer))
+                && hadHeir(holder)
                 && instances.stream()
                         .filter(peer ->
                                 peer != holder && peer.startedAt <= holder.exitedAt && peer.exitedAt >= holder.leftAt)
                         .allMatch(peer -> later.contains(peer) ? survives(peer, holder.exitedAt) : !peer.wasKilled);
     }
 
+    /** Returns whether an instance that has stopped could reach one that stayed. */
+    boolean hadHeir(Instance leaver) {
+        return instances.stream()
+                .anyMatch(peer -> peer.served(leaver.leftAt, leaver.exitedAt) && canHandOver(leaver, peer));
+    }
+
     /** The handover outlasts a short fault. */
     private boolean canHandOver(Instance leaver, Instance peer) {
         return during(leaver.leftAt, leaver.exitedAt)
                 .filter(outage -> outage.separates(leaver, peer))
-                .noneMatch(outage -> outage.mayCauseRemovalBy(outage.to()));
+                .noneMatch(outage -> outage.refusesConnections() || outage.to() - outage.onset() > Outage.SUSPICION);
     }
 }
