@@ -189,6 +189,7 @@ final class LeaseWorkload extends Workload {
                 run.voters.unlessMinority(),
                 unlessAllAwaitsVictim(began),
                 unlessStruckClaimant(name, began),
+                unlessOldClaimsReturnedSince(began - LEASE_TIME),
                 run.clocks.unlessSetForwardSince(began - LEASE_TIME));
     }
 
@@ -230,6 +231,14 @@ final class LeaseWorkload extends Workload {
                         .filter(joiner -> joiner.startedAt <= Math.min(removedAt, end + SWEEP))
                         .mapToLong(joiner -> Math.min(joiner.readyAt, joiner.exitedAt))
                         .reduce(end, Math::max);
+    }
+
+    /** Members that started without the cluster's state have not seen the release of the claims in an old directory. */
+    private Waiver unlessOldClaimsReturnedSince(long since) {
+        return unless("an old directory brought back its claims", () -> timeline.instances.stream()
+                .filter(joiner -> joiner.startedAt >= since - PROMPT)
+                .flatMap(joiner -> timeline.predecessor(joiner).stream())
+                .anyMatch(stored -> stored.storedUntil >= 0 && run.voters.mayBeRefoundedSince(stored.exitedAt)));
     }
 
     /** Each fault or leave may take the lease from its next holder, so the time counts from the latest. */
