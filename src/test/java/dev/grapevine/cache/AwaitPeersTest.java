@@ -62,11 +62,6 @@ class AwaitPeersTest {
     }
 
     @Test
-    void everyInstanceHasEvictedWhenTheWaitEnds() {
-        IntStream.range(0, 30).forEach(round -> assertConfirmedByAll(round / 10));
-    }
-
-    @Test
     void aBulkWaitsOnce() {
         List<String> keys = IntStream.range(0, 1_000).mapToObj(String::valueOf).toList();
 

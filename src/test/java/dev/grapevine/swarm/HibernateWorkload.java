@@ -2,6 +2,7 @@ package dev.grapevine.swarm;
 
 import static dev.grapevine.swarm.Audit.unless;
 
+import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.simulation.SimulationRandom;
 import dev.grapevine.spring.hibernate.SimulatedCache;
 import java.time.Duration;
@@ -20,7 +21,10 @@ final class HibernateWorkload extends ReadLeaseWorkload {
 
     static final String PROMISE = "a cache hit is the database's state";
 
-    private static final int ROWS = 4;
+    /** A few rows change often. The others change rarely, so that no later lock hides a missed commit. */
+    private static final int ROWS = 64;
+
+    private static final int HOT_ROWS = 3;
 
     private record Commit(Instance writer, long began, long at) {}
 
@@ -29,6 +33,7 @@ final class HibernateWorkload extends ReadLeaseWorkload {
             Stream.<List<Commit>>generate(ArrayList::new).limit(ROWS).toList();
 
     private final Map<Instance, SimulatedCache> caches = new HashMap<>();
+    private int lastRow;
 
     HibernateWorkload(SwarmRun run) {
         super(run);
@@ -40,40 +45,73 @@ final class HibernateWorkload extends ReadLeaseWorkload {
     }
 
     @Override
-    Mono<?> write(Instance writer, SimulationRandom random) {
-        int id = random.nextInt(ROWS);
+    void write(Instance writer, SimulationRandom random) {
+        int id = random.nextInt(random.nextBoolean() ? HOT_ROWS : ROWS);
         long began = now();
         Mono<?> database = Mono.fromRunnable(() -> {
+                    run.offer(Fault.Aim.HOLDER, writer);
                     rows.get(id).add(new Commit(writer, began, now()));
+                    lastRow = id;
                     readEverywhere(random);
                 })
                 .then(writer.delay(random.nextInt(20)));
-        Mono<?> commit = caches.get(writer).commit(id, database).cache();
-        call(writer, "a commit", 400, commit);
-        return commit;
+        call(writer, "a commit", 400, caches.get(writer).commit(id, database));
     }
 
     @Override
     void read(Instance reader, SimulationRandom random) {
+        SimulatedCache cache = caches.get(reader);
+        List<Runnable> puts = new ArrayList<>();
         for (int id = 0; id < ROWS; id++) {
             List<Commit> commits = rows.get(id);
-            if (caches.get(reader).get(id) instanceof Integer value) {
-                check(reader, commits.subList(value, commits.size()));
-            } else {
-                Runnable put = caches.get(reader).load(id, commits.size());
-                reader.delay(random.nextInt(30)).subscribe(loaded -> put.run(), run::fail);
+            if (!(cache.get(id) instanceof Integer value)) {
+                puts.add(cache.load(id, commits.size()));
+            } else if (value < commits.size() || id < HOT_ROWS || id == lastRow) {
+                check(reader, commits, value);
             }
+        }
+        if (!puts.isEmpty()) {
+            reader.delay(random.nextInt(30)).subscribe(loaded -> puts.forEach(Runnable::run), run::fail);
         }
     }
 
-    private void check(Instance reader, List<Commit> missed) {
+    private void check(Instance reader, List<Commit> commits, int value) {
+        List<Commit> missed = commits.subList(value, commits.size());
+        List<Commit> atStake = commits.subList(Math.max(0, Math.min(value, commits.size() - 1)), commits.size());
         audit.check(
                 PROMISE,
                 missed.isEmpty(),
                 () -> reader + " at " + now() + " missed " + missed,
-                unless("the writer was cut off, and no member for the reader", () -> missed.stream()
-                        .allMatch(commit -> reader.lacked(commit.writer, commit.began - 300)
-                                && !timeline.isConnectedSince(commit.began))));
+                unless(
+                        "the writer was cut off and declared dead",
+                        () -> !atStake.isEmpty() && atStake.stream().allMatch(commit -> isLost(commit, reader))));
+    }
+
+    /** A lease needs the consent of all members, so one that has lost neither the reader nor the writer refuses it. */
+    private boolean isLost(Commit commit, Instance reader) {
+        Instance writer = commit.writer;
+        return mayHaveLost(reader, writer, commit.began)
+                && mayCacheWithout(reader, writer, commit.began)
+                && !timeline.wereConnected(reader, writer, commit.began, commit.at)
+                && !timeline.hasReached(writer, reader, Math.max(commit.at, now() - Timeline.TRANSFER))
+                && timeline.servingSince(commit.began).stream()
+                        .allMatch(other -> other.equals(writer)
+                                || mayHaveLost(other, writer, commit.began)
+                                || mayHaveLost(reader, other, commit.began));
+    }
+
+    /** An instance bypasses its cache in a minority, and when it has lost all others, unless they left or it is the only seed. */
+    private boolean mayCacheWithout(Instance reader, Instance writer, long since) {
+        long side = timeline.instances.stream()
+                .filter(other ->
+                        other.exitedAt >= since - ReadLease.LENGTH.toMillis() && mayHaveLost(other, writer, since))
+                .count();
+        if (plan.has(Feature.EXPECTED_MEMBERS) && plan.members() > 1) {
+            return side > plan.members() / 2;
+        }
+        return side > 1
+                || writer.leftAt <= now()
+                || (reader.host == 0 && (plan.has(Feature.ONE_SEED) || plan.members() == 1));
     }
 
     /** No lock may remain, and no lease be refused. */
@@ -92,13 +130,7 @@ final class HibernateWorkload extends ReadLeaseWorkload {
                     unless(
                             "a member was lost within its locks' time",
                             () -> timeline.hasLostMemberSince(now() - 45_000)),
-                    unless(
-                            "it had lost all others",
-                            () -> reader.node.currentHealth().isolated()),
-                    unless(
-                            "it had no majority",
-                            () -> plan.has(Feature.EXPECTED_MEMBERS)
-                                    && !reader.node.currentQuorum().isMajority()));
+                    unless("it had lost all others", () -> plan.members() == 1 && timeline.hasLostMemberSince(0)));
         }
     }
 }

@@ -1,7 +1,5 @@
 package dev.grapevine.swarm;
 
-import static dev.grapevine.swarm.Audit.unless;
-
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.replicated.ReplicatedMap;
@@ -9,7 +7,6 @@ import dev.grapevine.runtime.store.StoreContext;
 import dev.grapevine.simulation.SimulationRandom;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.test.util.ReflectionTestUtils;
@@ -21,11 +18,9 @@ final class LatestReadWorkload extends ReadLeaseWorkload {
 
     static final String PROMISE = "getLatest sees every completed write";
 
-    /** The instances that had the value when the write completed, and how many ran. */
-    private record Write(
-            Instance writer, int value, long began, long at, List<Instance> copies, List<Instance> running) {}
+    private record Write(int value, Copies copies) {}
 
-    private final List<Write> completed = new ArrayList<>();
+    private final List<Write> writes = new ArrayList<>();
     private int lastValue;
 
     LatestReadWorkload(SwarmRun run) {
@@ -39,67 +34,46 @@ final class LatestReadWorkload extends ReadLeaseWorkload {
     }
 
     @Override
-    Mono<?> write(Instance writer, SimulationRandom random) {
+    void write(Instance writer, SimulationRandom random) {
         int value = ++lastValue;
         long began = now();
         Mono<Void> put = map(writer)
                 .put(writer.toString(), Integer.toString(value))
                 .doOnSuccess(done -> {
-                    List<Instance> copies = running().stream()
-                            .filter(other -> parse(map(other).get(writer.toString())) >= value)
-                            .toList();
-                    completed.add(new Write(writer, value, began, now(), copies, running()));
+                    writes.add(new Write(value, completed(writer, began)));
                     readEverywhere(random);
-                })
-                .cache();
+                });
         call(writer, "a visible put", PROMPT, put);
-        return put.onErrorComplete();
     }
 
     @Override
     void read(Instance reader, SimulationRandom random) {
-        if (completed.isEmpty()) {
+        if (writes.isEmpty()) {
             return;
         }
-        Write write = completed.get(Math.max(0, completed.size() - 1 - (random.nextBoolean() ? 0 : random.nextInt(6))));
+        int last = Math.max(0, writes.size() - 1 - (random.nextBoolean() ? 0 : random.nextInt(6)));
+        String key = writes.get(last).copies.writer.toString();
         long began = now();
-        call(
+        callRead(
                 reader,
                 "getLatest",
-                PROMPT,
-                map(reader).getLatest(write.writer.toString()).doOnSuccess(value -> check(reader, write, parse(value))),
-                unless(
-                        "too few of the expected members ran",
-                        () -> plan.has(Feature.EXPECTED_MEMBERS)
-                                && timeline.servingSince(began).size() <= plan.members() / 2));
+                map(reader).getLatest(key).doOnSuccess(value -> check(reader, began, last, parse(value))));
     }
 
-    private void check(Instance reader, Write write, int value) {
+    /** An excuse for the last write is none for the earlier writes of its key. */
+    private void check(Instance reader, long began, int last, int value) {
+        Write wanted = writes.get(last);
+        Write write = value >= wanted.value
+                ? wanted
+                : writes.stream()
+                        .filter(earlier -> earlier.copies.writer.equals(wanted.copies.writer) && earlier.value > value)
+                        .findFirst()
+                        .orElseThrow();
         audit.check(
                 PROMISE,
                 value >= write.value,
-                () -> reader + " read " + value + " at " + now() + " after " + write,
-                unless(
-                        "all copies had stopped",
-                        () -> write.copies.stream().noneMatch(Instance::isRunning) && reader.readyAt > write.at),
-                unless(
-                        "the writer was cut off from half of the cluster",
-                        () -> Stream.concat(write.running.stream(), running().stream())
-                                        .distinct()
-                                        .filter(other -> !write.copies.contains(other)
-                                                && isSeparated(write.writer, other, write.began))
-                                        .count()
-                                >= Math.max(2, (write.running.size() + 1) / 2)),
-                unless("the reader had lost a member with a copy", () -> write.copies.stream()
-                        .anyMatch(
-                                copy -> reader.lacked(copy, now() - 300) && !timeline.isConnectedSince(write.began))));
-    }
-
-    /** A pause separates two instances only once one has declared the other dead. A starved one gets writes late. */
-    private boolean isSeparated(Instance writer, Instance other, long since) {
-        return timeline.hadNetworkFault(writer, other, since)
-                || other.lacked(writer, since)
-                || timeline.wasStarved(other, since);
+                () -> reader + " read " + value + " from " + began + " to " + now() + " after " + write,
+                unlessCutOff(reader, began, write.copies));
     }
 
     private static int parse(@Nullable String value) {

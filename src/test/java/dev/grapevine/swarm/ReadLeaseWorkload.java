@@ -1,9 +1,12 @@
 package dev.grapevine.swarm;
 
+import static dev.grapevine.swarm.Audit.unless;
+
 import dev.grapevine.faultcost.Figure.Column;
+import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.simulation.SimulationRandom;
+import dev.grapevine.swarm.Audit.Waiver;
 import java.util.List;
-import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import reactor.core.publisher.Mono;
 
@@ -15,34 +18,120 @@ abstract class ReadLeaseWorkload extends Workload {
         super(run, Column.READ_YOUR_WRITES);
     }
 
-    abstract Mono<?> write(Instance writer, SimulationRandom random);
+    abstract void write(Instance writer, SimulationRandom random);
 
     abstract void read(Instance reader, SimulationRandom random);
 
+    /** Most calls are spent around faults, starts and stops. */
     @Override
     final void act(Instance instance, SimulationRandom random) {
+        boolean isCalm = timeline.during(now(), now()).noneMatch(outage -> outage.to() + 2_000 > now())
+                && timeline.instances.stream()
+                        .allMatch(other -> other.exitedAt < now() || other.served(now() - 2_000, now()));
+        if (plan.has(Feature.BUSY) && isCalm && random.nextInt(4) > 0) {
+            return;
+        }
         read(instance, random);
-        repeat(instance, 5, 200, random, () -> Mono.fromRunnable(() -> read(instance, random)));
-        repeat(instance, 2, 80, random, () -> write(instance, random));
+        repeat(instance, 3, 200, random, () -> read(instance, random));
+        repeat(instance, 1, 160, random, () -> write(instance, random));
     }
 
-    private void repeat(Instance instance, int times, int maxPause, SimulationRandom random, Supplier<Mono<?>> call) {
+    private void repeat(Instance instance, int times, int maxPause, SimulationRandom random, Runnable call) {
         Mono.defer(() -> instance.delay(random.nextInt(maxPause)))
                 .filter(due -> instance.makesCalls)
-                .flatMap(due -> call.get())
                 .repeat(times - 1)
-                .subscribe(null, run::fail);
+                .subscribe(due -> call.run(), run::fail);
     }
 
-    /** A paused instance reads as soon as it wakes. */
+    /** A paused instance reads as soon as it wakes, and a starting one before it is ready. */
     final void readEverywhere(SimulationRandom random) {
         running().stream()
-                .filter(reader -> reader.readyAt <= now())
-                .forEach(reader -> repeat(reader, 1, 1, random, () -> Mono.fromRunnable(() -> read(reader, random))));
+                .filter(reader -> reader.origin != null)
+                .forEach(reader -> repeat(reader, 1, 1, random, () -> read(reader, random)));
     }
 
     final List<Instance> running() {
         return timeline.instances.stream().filter(Instance::isRunning).toList();
+    }
+
+    /** Records a write that completes now. It has waited for the instances that it could reach. */
+    final Copies completed(Instance writer, long began) {
+        return new Copies(timeline, writer, reachedSince(writer, began));
+    }
+
+    final List<Instance> reachedSince(Instance writer, long began) {
+        return running().stream()
+                .filter(other -> other.readyAt <= began
+                        && !mayAwaitDial(writer, other, began)
+                        && timeline.wereConnected(writer, other, began, now()))
+                .toList();
+    }
+
+    /** A seed that starts while no other is in reach can be ready before some members have dialled it again. */
+    private boolean mayAwaitDial(Instance one, Instance other, long time) {
+        long start = Math.max(one.startedAt, other.startedAt);
+        return time < start + 2 * Timeline.TRANSFER
+                && timeline.instances.stream()
+                        .noneMatch(seed -> seed.host < (plan.has(Feature.ONE_SEED) ? 1 : 2)
+                                && seed.served(start - Timeline.TRANSFER, start)
+                                && timeline.wereConnected(seed, one, start, start)
+                                && timeline.wereConnected(seed, other, start, start));
+    }
+
+    /** Returns how many members a read needs in any case. */
+    final int minMembers() {
+        return plan.has(Feature.EXPECTED_MEMBERS) && plan.members() > 2 ? plan.members() / 2 + 1 : 1;
+    }
+
+    /** Subscribes to a call that begins with a read under a lease. */
+    final void callRead(Instance reader, String name, Mono<?> read) {
+        long began = now();
+        call(
+                reader,
+                name,
+                PROMPT,
+                read,
+                unless("it was starting", () -> reader.readyAt > began),
+                unless(
+                        "too few of the expected members ran",
+                        () -> minMembers() > 1 && timeline.servingSince(began).size() < minMembers()));
+    }
+
+    /**
+     * A read asks half of the members, and at least one other. It can miss a write only if so many lack it, because they
+     * were cut off from the writer or have lost all who have it.
+     */
+    final Waiver unlessCutOff(Instance reader, long began, Copies write) {
+        return unless("a quorum was cut off from the write", () -> {
+            if (write.isHeldBy(reader, began)) {
+                return false;
+            }
+            int lacking = 0;
+            int members = 0;
+            for (Instance other : timeline.instances) {
+                if (other.exitedAt >= began - ReadLease.LENGTH.toMillis() && !write.isHeldBy(other, began)) {
+                    lacking++;
+                    members++;
+                } else if (other.isRunning() && !mayHaveLost(reader, other, began)) {
+                    members++;
+                }
+            }
+            return lacking >= Math.max(minMembers(), Math.min(members, Math.max(2, (members + 1) / 2)));
+        });
+    }
+
+    /** Returns whether an instance may have declared another dead, or not have met it. Its own pause removes nobody. */
+    final boolean mayHaveLost(Instance one, Instance other, long since) {
+        long met = Math.max(one.readyAt, other.readyAt);
+        return !one.equals(other)
+                && (mayAwaitDial(one, other, since)
+                        || timeline.during(since, now())
+                                .filter(outage -> outage.separates(one, other))
+                                .anyMatch(outage -> outage.from() <= met
+                                        || other.leftAt <= now()
+                                        || (outage.mayCauseRemovalBy(now())
+                                                && (outage.kind() != Fault.Kind.PAUSE
+                                                        || outage.victims().test(other.host)))));
     }
 
     /** Each read is checked when it ends. */

@@ -1,22 +1,247 @@
 package dev.grapevine.swarm;
 
-import dev.grapevine.faultcost.Figure.Column;
-import dev.grapevine.simulation.SimulationRandom;
-import org.jspecify.annotations.NullMarked;
+import static dev.grapevine.swarm.Audit.unless;
 
+import dev.grapevine.cache.SharedCache;
+import dev.grapevine.cache.SharedCaches;
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.faultcost.Figure.Column;
+import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.simulation.SimulationRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/**
+ * All instances cache and change the rows of one database, with the calls that Spring's annotations make. A few rows
+ * change often, so that loads race with evictions. The others change rarely, so that a lost eviction stays visible.
+ */
 @NullMarked
-final class SpringCacheWorkload extends Workload {
+final class SpringCacheWorkload extends ReadLeaseWorkload {
+
+    private static final int ROWS = 200;
+    private static final int HOT_ROWS = 3;
+    private static final int ABSENT = -1;
+    private static final Duration WAIT = Duration.ofMillis(250);
+
+    /** The longest time until a lost member is declared dead. */
+    private static final long REMOVAL = 25_000;
+
+    private static final class Change {
+        final Instance writer;
+        final long began;
+
+        /** The instances that may already have declared the writer dead. */
+        final List<Instance> estranged;
+
+        List<Instance> awaited = List.of();
+        boolean hasReturned;
+
+        Change(Instance writer, long began, List<Instance> estranged) {
+            this.writer = writer;
+            this.began = began;
+            this.estranged = estranged;
+        }
+    }
+
+    private static final class Cache {
+        final int[] values = new int[ROWS];
+
+        /** When the instance last declared a member dead, which ends every excuse for that member's earlier changes. */
+        final Map<Origin, Long> deaths = new HashMap<>();
+
+        final SharedCaches registry;
+        final SharedCache<String> shared;
+
+        Cache(Instance instance) {
+            clear();
+            registry = new SharedCaches(instance.node, instance.scheduler);
+            shared = registry.registerTracked(
+                    "prices", Codecs.utf8(), key -> values[Integer.parseInt(key)] = ABSENT, this::clear);
+        }
+
+        void clear() {
+            Arrays.fill(values, ABSENT);
+        }
+
+        boolean isOlder(int row, int value) {
+            return values[row] != ABSENT && values[row] < value;
+        }
+    }
+
+    /** A row's value is its number of changes. */
+    private final List<List<Change>> rows =
+            Stream.<List<Change>>generate(ArrayList::new).limit(ROWS).toList();
+
+    private final Map<Instance, Cache> caches = new HashMap<>();
+    private @Nullable Change lastChange;
 
     SpringCacheWorkload(SwarmRun run) {
-        super(run, Column.READ_YOUR_WRITES);
+        super(run);
+        run.targets(Fault.Aim.LEAVER) // Spring flushes the batches just before the node stops
+                .filter(instance -> instance.leftAt < now())
+                .flatMap(instance -> caches.get(instance).registry.flush().onErrorComplete())
+                .subscribe(null, run::fail);
     }
 
     @Override
-    void start(Instance instance) {}
+    void start(Instance instance) {
+        Cache cache = new Cache(instance);
+        caches.put(instance, cache);
+        instance.node
+                .membership()
+                .filter(event -> event.type() == MembershipEvent.Type.DIED)
+                .flatMap(event ->
+                        instance.delay(20).thenReturn(Map.entry(event.member().origin(), now())))
+                .subscribe(death -> cache.deaths.put(death.getKey(), death.getValue()), run::fail);
+    }
 
     @Override
-    void act(Instance instance, SimulationRandom random) {}
+    void write(Instance writer, SimulationRandom random) {
+        List<Change> changes = Stream.generate(() -> change(writer, random))
+                .limit(random.nextInt(1, 3))
+                .toList();
+        if (random.nextInt(3) == 0) { // a direct call outside a request does not wait, so a batch remains unsent
+            run.offer(Fault.Aim.HOLDER, writer);
+            changes.forEach(change -> change.hasReturned = true);
+            return;
+        }
+        long began = now();
+        Mono<Void> wait = caches.get(writer).shared.awaitPeers(WAIT).doOnSuccess(done -> {
+            // A broken link elsewhere can delay an eviction beyond the wait.
+            boolean isTimely = timeline.cost(Column.MESSAGES, began) < WAIT.toMillis();
+            for (Change change : changes) {
+                change.hasReturned = true;
+                change.awaited = isTimely ? reachedSince(writer, began) : List.of();
+                lastChange = change;
+            }
+            readEverywhere(random);
+        });
+        call(writer, "a change", 400, wait);
+    }
+
+    private Change change(Instance writer, SimulationRandom random) {
+        Cache cache = caches.get(writer);
+        int row = random.nextInt(random.nextBoolean() ? HOT_ROWS : ROWS);
+        String key = Integer.toString(row);
+        SharedCache.Load<String> load = cache.shared.beginLoad();
+        Change change = new Change(
+                writer,
+                now(),
+                running().stream()
+                        .filter(other -> mayHaveLost(other, writer, now()))
+                        .toList());
+        rows.get(row).add(change);
+        int value = rows.get(row).size();
+        if (random.nextInt(200) == 0) {
+            cache.shared.clear();
+        } else if (random.nextInt(3) == 0) {
+            load.replace(key, () -> cache.values[row] = value);
+        } else {
+            cache.shared.evict(key);
+        }
+        if (random.nextInt(8) == 0) {
+            sendEvent(cache.registry.evictionMark(), row, value, random);
+        }
+        return change;
+    }
+
+    /** The event itself travels faster than any eviction, and through any partition. */
+    private void sendEvent(String mark, int row, int value, SimulationRandom random) {
+        List<Instance> receivers = timeline.servingSince(now());
+        if (!receivers.isEmpty()) {
+            Instance receiver = receivers.get(random.nextInt(receivers.size()));
+            Cache cache = caches.get(receiver);
+            receiver.delay(0)
+                    .then(cache.registry.awaitEvictions(mark))
+                    .subscribe(
+                            null,
+                            run::fail,
+                            () -> audit.check(
+                                    "an event follows its publisher's evictions",
+                                    !cache.isOlder(row, value),
+                                    () -> receiver + " at " + now() + " missed the change at "
+                                            + rows.get(row).get(value - 1).began));
+        }
+    }
 
     @Override
-    void verify() {}
+    void read(Instance reader, SimulationRandom random) {
+        Cache cache = caches.get(reader);
+        Optional<Change> missed = IntStream.range(0, ROWS)
+                .filter(row -> cache.isOlder(row, rows.get(row).size()))
+                .mapToObj(row ->
+                        rows.get(row).subList(cache.values[row], rows.get(row).size()))
+                .flatMap(List::stream)
+                .filter(change -> change.hasReturned || !change.writer.isRunning())
+                .min(Comparator.comparing(change -> isLeaving(reader, change) || isOnItsWay(reader, change)));
+        missed.or(() -> Optional.ofNullable(lastChange))
+                .ifPresent(change -> audit.check(
+                        "no instance serves a value from before a change",
+                        missed.isEmpty(),
+                        () -> reader + " at " + now() + " missed the change of " + change.writer + " at "
+                                + change.began,
+                        unless("the reader was leaving", () -> isLeaving(reader, change)),
+                        unless(
+                                "the reader was out of reach, and has yet to return",
+                                () -> isOnItsWay(reader, change))));
+        loadMissing(reader, cache, random);
+    }
+
+    private void loadMissing(Instance reader, Cache cache, SimulationRandom random) {
+        SharedCache.Load<String> load = cache.shared.beginLoad();
+        List<Runnable> stores = IntStream.range(0, ROWS)
+                .filter(row -> cache.values[row] == ABSENT)
+                .<Runnable>mapToObj(row -> {
+                    int value = rows.get(row).size();
+                    return () -> load.store(Integer.toString(row), () -> cache.values[row] = value);
+                })
+                .toList();
+        if (!stores.isEmpty()) {
+            reader.delay(random.nextInt(random.nextInt(4) == 0 ? 1_000 : 30))
+                    .subscribe(loaded -> stores.forEach(Runnable::run), run::fail);
+        }
+    }
+
+    private boolean isLeaving(Instance reader, Change change) {
+        return reader.leftAt <= now() && !reader.equals(change.writer);
+    }
+
+    /** A writer that runs sends the eviction or a gap. For a lost one, the reader clears at its death and the next join. */
+    private boolean isOnItsWay(Instance reader, Change change) {
+        Instance writer = change.writer;
+        if (reader.equals(writer)
+                || change.awaited.contains(reader)
+                || caches.get(reader).deaths.getOrDefault(writer.origin, -1L) > change.began
+                || timeline.hasReached(writer, reader, change.began)) {
+            return false;
+        }
+        long recently = now() - Timeline.TRANSFER;
+        if (writer.isRunning()) {
+            return recently < change.began || !timeline.hasReached(writer, reader, recently);
+        }
+        boolean hasCleared = !change.estranged.contains(reader)
+                || timeline.instances.stream()
+                        .anyMatch(next ->
+                                next.startedAt > writer.exitedAt && timeline.hasReached(next, reader, recently));
+        return !hasCleared || now() < writer.exitedAt + REMOVAL || !timeline.isHealthy(reader, recently);
+    }
+
+    /** No later traffic may be needed to reveal a lost eviction. */
+    @Override
+    void verify() {
+        SimulationRandom random = SimulationRandom.derive(plan.seed(), "audit");
+        timeline.servingSince(now()).forEach(reader -> read(reader, random));
+    }
 }

@@ -7,20 +7,14 @@ import dev.grapevine.simulation.Seeds;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.storage.SyncPolicy;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.session.Session;
 
-/** Sessions through deploys, kills, pauses and partitions. Odd seeds log out as WebFlux does. */
+/** Races and costs that the swarm's {@code SessionWorkload} does not check. Odd seeds log out as WebFlux does. */
 @NullMarked
 @Tag("ci")
 class SessionSimulationTest {
@@ -38,107 +32,6 @@ class SessionSimulationTest {
                         .storage(SyncPolicy.EVERY_SECOND),
                 2,
                 1 << 26);
-    }
-
-    @Test
-    void aRollingDeployKeepsLoginsAndALeavingMemberServesCurrentSessions() {
-        seeds(seed -> {
-            SimulatedSessions sessions = seed % 4 < 2 ? SimulatedSessions.start(3, seed) : expectingThree(seed);
-            List<String> ids = new ArrayList<>();
-            for (int member = 0; member < 3; member++) {
-                int next = (member + 1) % 3;
-                String ended = sessions.login(member, "bob");
-                sessions.await(sessions.cluster.node(member).leave());
-                sessions.cluster.faults().distantLink(member, Duration.ofMillis(20));
-                assertThat(sessions.user(member, ended)).isEqualTo("bob");
-                sessions.logout(next, ended, seed % 2 == 1);
-                assertThat(sessions.user(member, ended)).isEqualTo("absent");
-                ids.add(sessions.request(member, sessions.login(next, "eve"), SimulatedSessions.loginAs("ann")));
-                assertThat(sessions.user(next, ids.get(member))).isEqualTo("ann");
-
-                sessions.cluster.faults().healLink(member);
-                sessions.stop(member);
-                sessions.cluster.replace(member);
-                assertThat(sessions.user(member, ids.get(0)))
-                        .as("before the initial sync")
-                        .isEqualTo("503");
-                sessions.awaitReady(member);
-                ids.forEach(id -> assertThat(sessions.users(id, 0, 1, 2)).containsOnly("ann"));
-            }
-        });
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {2, 3})
-    void aLoginSurvivesTheKillOfItsInstanceRightAfterTheResponse(int members) {
-        seeds(seed -> {
-            SimulatedSessions sessions = SimulatedSessions.start(members, seed);
-            String id = sessions.login(0, "ann");
-            sessions.cluster.crash(0);
-
-            for (int request = 0; request < 20; request++) {
-                assertThat(sessions.user(1 + request % (members - 1), id)).isEqualTo("ann");
-                sessions.cluster.advance(Duration.ofMillis(300));
-            }
-        });
-    }
-
-    @Test
-    void loginsAndLogoutsSurviveAFullRestartWithStorage() {
-        seeds(seed -> {
-            SimulatedSessions sessions = expectingThree(seed);
-            String ended = sessions.login(0, "bob");
-            sessions.stop(0);
-            String id = sessions.login(1, "ann");
-            sessions.logout(2, ended, seed % 2 == 1);
-            sessions.stop(1);
-            sessions.stop(2);
-
-            sessions.cluster.restart(0);
-            sessions.cluster.advance(Duration.ofSeconds(20));
-            assertThat(List.of(sessions.user(0, id), sessions.user(0, ended)))
-                    .as("alone")
-                    .containsOnly("503");
-            sessions.cluster.restart(1);
-            sessions.cluster.restart(2);
-            sessions.cluster.awaitMembership(Duration.ofMinutes(1));
-            List.of(0, 1, 2).forEach(sessions::awaitReady);
-
-            assertThat(sessions.users(id, 0, 1, 2)).containsOnly("ann");
-            assertThat(sessions.users(ended, 0, 1, 2)).containsOnly("absent");
-        });
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {300, 5_000, 25_000})
-    void aMemberThatWakesFromAPauseNeitherAcceptsAnEndedSessionNorMissesANewOne(int millis) {
-        seeds(seed -> {
-            SimulatedSessions sessions = SimulatedSessions.start(3, seed);
-            String ended = sessions.login(0, "bob");
-            Session slow = sessions.load(2, ended);
-            // The frames for the paused member arrive only after its first requests.
-            Partition delay = sessions.cluster.partition(Set.of(0, 1), Set.of(2));
-            sessions.cluster.stall(2, Duration.ofMillis(millis));
-            sessions.logout(0, ended, seed % 2 == 1);
-            String id = sessions.login(1, "ann");
-
-            CompletableFuture<Boolean> isAccepted = new CompletableFuture<>();
-            sessions.cluster.scheduler(2).schedule(() -> sessions.store(2)
-                    .find(ended)
-                    .hasElement()
-                    .onErrorReturn(SessionUnavailableException.class, false)
-                    .subscribe(isAccepted::complete));
-            sessions.cluster.scheduler(2).schedule(delay::heal, 20, TimeUnit.MILLISECONDS);
-            assertThat(sessions.cluster.runUntil(isAccepted::isDone, Duration.ofMinutes(1)))
-                    .isTrue();
-            assertThat(isAccepted).isCompletedWithValue(false);
-            assertThat(sessions.user(2, id)).isIn("ann", "503");
-            sessions.save(2, slow, SimulatedSessions.loginAs("bob"));
-
-            sessions.cluster.awaitMembership(Duration.ofMinutes(1));
-            assertThat(sessions.users(id, 0, 1, 2)).containsOnly("ann");
-            assertThat(sessions.users(slow.getId(), 0, 1, 2)).containsOnly("absent");
-        });
     }
 
     @Test
@@ -177,21 +70,6 @@ class SessionSimulationTest {
             sessions.await(sessions.store(2).delete(old));
 
             assertThat(sessions.users(next, 0, 1, 2)).containsOnly("bob");
-        });
-    }
-
-    @Test
-    void aWriteAndALogoutCompleteOnlyWhenADistantMemberShowsThem() {
-        seeds(seed -> {
-            SimulatedSessions sessions = SimulatedSessions.start(3, seed);
-            String id = sessions.login(0, "ann");
-            sessions.cluster.faults().distantLink(2, Duration.ofMillis(20));
-
-            sessions.load(2, id);
-            sessions.request(0, id, session -> session.setAttribute("cart", "apple"));
-            assertThat(sessions.load(2, id).<String>getAttribute("cart")).isEqualTo("apple");
-            sessions.logout(0, id, seed % 2 == 1);
-            assertThat(sessions.user(2, id)).isEqualTo("absent");
         });
     }
 
@@ -245,24 +123,6 @@ class SessionSimulationTest {
                 });
                 assertThat(sessions.cluster.time().minus(start)).isLessThan(Duration.ofMillis(500));
                 sessions.cluster.advance(Duration.ofMillis(150));
-            }
-        });
-    }
-
-    @Test
-    void withExpectedMembersTheSmallerSideOfAPartitionAnswers503() {
-        seeds(seed -> {
-            SimulatedSessions sessions = expectingThree(seed);
-            String ended = sessions.login(2, "bob");
-            sessions.cluster.partition(Set.of(0, 1), Set.of(2));
-            sessions.logout(0, ended, seed % 2 == 1);
-            String id = sessions.login(1, "ann");
-
-            for (int request = 0; request < 15; request++) {
-                assertThat(List.of(sessions.user(2, ended), sessions.user(2, id)))
-                        .containsOnly("503");
-                assertThat(sessions.users(id, 0, 1)).containsOnly("ann");
-                sessions.cluster.advance(Duration.ofSeconds(2));
             }
         });
     }
