@@ -92,7 +92,8 @@ final class HibernateWorkload extends ReadLeaseWorkload {
         Instance writer = commit.writer;
         return mayHaveLost(reader, writer, commit.began)
                 && mayCacheWithout(reader, writer, commit.began)
-                && !timeline.wereConnected(reader, writer, commit.began, commit.at)
+                && (mayAwaitDial(reader, writer, commit.began)
+                        || !timeline.wereConnected(reader, writer, commit.began, commit.at))
                 && !timeline.hasReached(writer, reader, Math.max(commit.at, now() - Timeline.TRANSFER))
                 && timeline.servingSince(commit.began).stream()
                         .allMatch(other -> other.equals(writer)

@@ -68,7 +68,7 @@ abstract class ReadLeaseWorkload extends Workload {
     }
 
     /** A seed that starts while no other is in reach can be ready before some members have dialled it again. */
-    private boolean mayAwaitDial(Instance one, Instance other, long time) {
+    final boolean mayAwaitDial(Instance one, Instance other, long time) {
         long start = Math.max(one.startedAt, other.startedAt);
         return time < start + 2 * Timeline.TRANSFER
                 && timeline.instances.stream()

@@ -119,8 +119,11 @@ final class SpringCacheWorkload extends ReadLeaseWorkload {
         }
         long began = now();
         Mono<Void> wait = caches.get(writer).shared.awaitPeers(WAIT).doOnSuccess(done -> {
-            // A broken link elsewhere can delay an eviction beyond the wait.
-            boolean isTimely = timeline.cost(Column.MESSAGES, began) < WAIT.toMillis();
+            // A broken link elsewhere, or the exit of a member that passes it on, can delay an eviction beyond the
+            // wait.
+            boolean isTimely = timeline.cost(Column.MESSAGES, began) < WAIT.toMillis()
+                    && timeline.instances.stream()
+                            .allMatch(other -> other.isRunning() || other.exitedAt < began - PROMPT);
             for (Change change : changes) {
                 change.hasReturned = true;
                 change.awaited = isTimely ? reachedSince(writer, began) : List.of();
