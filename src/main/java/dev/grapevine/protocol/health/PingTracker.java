@@ -29,6 +29,9 @@ final class PingTracker {
     private static final int RECENT_ANSWERS = (1 << 12) - 1;
     private static final int MAX_DOUBLINGS = 4;
 
+    /** How long a slow answer counts as recent. An idle link takes minutes to collect twelve answers. */
+    private static final long RECENT_NANOS = 10_000_000_000L;
+
     private final long timeout;
     private final OverloadDetector overload;
 
@@ -43,6 +46,7 @@ final class PingTracker {
     private long roundTrip = NONE;
     private long minRoundTrip = NONE;
     private long probationEnd;
+    private long slowAt;
     private boolean isLate;
     private boolean isStalled;
     private boolean isUsed;
@@ -108,6 +112,7 @@ final class PingTracker {
         }
         boolean isSlow = waited > SLOW_NANOS + allowance();
         slowAnswers = ((slowAnswers << 1) | (isSlow ? 1 : 0)) & RECENT_ANSWERS;
+        slowAt = isSlow ? now : slowAt;
         boolean isLossy = Integer.bitCount(slowAnswers) >= LOSSY_ANSWERS;
         boolean startsProbation = isSlow && (isLate || isLossy);
         if (startsProbation) {
@@ -160,7 +165,8 @@ final class PingTracker {
 
     /** Returns whether a recent answer was slow, or the next one will be. */
     boolean wasSlow(long now) {
-        return slowAnswers != 0 || (awaited != NONE && now - awaitedSince > SLOW_NANOS + allowance());
+        return (slowAnswers != 0 && now - slowAt < RECENT_NANOS)
+                || (awaited != NONE && now - awaitedSince > SLOW_NANOS + allowance());
     }
 
     /** Returns whether the link has been stalled for as long as publishers would wait, or despite a new connection. */
