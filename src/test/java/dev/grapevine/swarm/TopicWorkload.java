@@ -3,94 +3,96 @@ package dev.grapevine.swarm;
 import static dev.grapevine.swarm.Audit.unless;
 
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.faultcost.Figure.Column;
 import dev.grapevine.simulation.SimulationRandom;
+import dev.grapevine.swarm.Inbox.Kind;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
-import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 
-/** Every instance publishes and subscribes to a busy topic, several quiet ones, and a feed with backpressure. */
-final class TopicWorkload extends Workload {
+/**
+ * Every instance publishes and subscribes to a busy topic, several quiet ones, a topic per user, and a feed with
+ * backpressure. The subscribers of one more topic come and go, so that it is muted, resumed and replayed.
+ */
+@NullMarked
+final class TopicWorkload extends MessageWorkload {
 
     /** Less than one feed, so that a subscriber without backpressure would overflow. */
     static final int BACKLOG_BYTES = 2 << 20;
 
+    private static final String BUSY = "busy";
     private static final String FEED = "feed";
-    private static final List<String> TOPICS = List.of("busy", "quiet-1", "quiet-2", "quiet-3");
+    private static final String VISITED = "visited";
+    private static final String USER = "user.";
+    private static final List<String> TOPICS = List.of(BUSY, "quiet-1", "quiet-2", "quiet-3");
     private static final List<Overflow> OVERFLOWS = List.of(Overflow.values());
 
-    private record Source(Instance publisher, String topic, Priority priority) {}
+    /** More than a publisher keeps active. */
+    private static final int USERS = 1_200;
 
-    private record Sent(int number, Source source, long sequence, long at) {
-        @Override
-        public String toString() {
-            return "%s %s #%d of %s from %d".formatted(source.topic, source.priority, sequence, source.publisher, at);
-        }
-    }
+    private static final int FEED_LENGTH = 80;
+    private static final long HANDLING = 40;
+    private static final long REPLAY_PATIENCE = 4_000;
 
-    private static final class Inbox {
-        final BitSet received = new BitSet();
-        final Map<Source, Sent> latest = new HashMap<>();
-        final List<Gap<String>> gaps = new ArrayList<>();
-
-        boolean hasGap(Source source, long sequence) {
-            return gaps.stream()
-                    .anyMatch(gap -> gap.publisher().equals(source.publisher.origin)
-                            && gap.topic().equals(source.topic)
-                            && (gap.isOpenEnded()
-                                    || (gap.priority() == source.priority
-                                            && gap.from() <= sequence
-                                            && sequence <= gap.to())));
-        }
-    }
-
-    private final List<Sent> sent = new ArrayList<>();
-    private final BitSet accepted = new BitSet();
-    private final Map<Source, Long> sequences = new HashMap<>();
-    private final Map<Instance, Inbox> inboxes = new HashMap<>();
-    private final Map<Instance, Inbox> slowInboxes = new HashMap<>();
-    private int feeds;
+    private final Map<Instance, Disposable> visits = new HashMap<>();
+    private int feedsLeft;
+    private long feedAt = -Instance.NEVER;
+    private @Nullable Instance feeder;
+    private final boolean hasManyUsers = plan.seed() % 4 == 0;
+    private boolean hasGreetedUsers;
 
     TopicWorkload(SwarmRun run) {
-        super(run, Column.MESSAGES);
-        plan.faults()
-                .forEach(fault -> after(
-                        Math.max(0, fault.at() - 3),
-                        () -> streamFrom(fault.hosts().get(0))));
+        super(run);
+        feedsLeft = plan.has(Feature.BACKPRESSURE) ? (plan.has(Feature.BUSY) ? 3 : 1) : 0;
+
+        SimulationRandom random = SimulationRandom.derive(plan.seed(), "stream");
+        plan.faults().stream()
+                .filter(fault -> fault.aim() == Fault.Aim.NONE) // the others strike the streams of act()
+                .forEach(fault -> after(Math.max(0, fault.at() - 3), () -> timeline.servingSince(now()).stream()
+                        .filter(instance -> instance.host == fault.hosts().get(0))
+                        .forEach(instance -> stream(instance, BUSY, random))));
     }
 
     @Override
     void start(Instance instance) {
-        inboxes.put(instance, new Inbox());
         SimulationRandom random = SimulationRandom.derive(plan.seed(), "buffers" + instance.host);
-        TOPICS.forEach(name -> (plan.has(Feature.SMALL_BUFFERS)
-                        ? withSmallBuffer(topic(instance, name), OVERFLOWS.get(random.nextInt(3)), true, random)
-                                .limitRate(random.nextInt(1, 4))
-                        : topic(instance, name).deliveries())
-                .subscribe(delivery -> receive(instance, delivery), run::fail));
-        if (plan.has(Feature.SMALL_BUFFERS)) {
-            subscribeSlowly(instance, random);
+        boolean isSmall = plan.has(Feature.SMALL_BUFFERS);
+        for (String name : TOPICS) {
+            Topic<String> topic = topic(instance, name);
+            subscribe(
+                    new Inbox(instance, name, Kind.LIVE, now()),
+                    isSmall
+                            ? withSmallBuffer(topic, OVERFLOWS.get(random.nextInt(3)), true, random)
+                                    .limitRate(random.nextInt(1, 4))
+                            : topic.deliveries());
+        }
+        subscribe(
+                new Inbox(instance, USER + "*", Kind.LIVE, now()),
+                instance.node.matching(USER + "*", Codecs.utf8()).deliveries());
+        if (isSmall) {
+            Overflow overflow = random.nextBoolean() ? Overflow.DROP_OLDEST : Overflow.DROP_NEWEST;
+            subscribeSlowly(
+                    new Inbox(instance, BUSY, Kind.DROPPING, now()),
+                    withSmallBuffer(topic(instance, BUSY), overflow, random.nextBoolean(), random));
         }
         if (plan.has(Feature.BACKPRESSURE)) {
-            topic(instance, FEED)
-                    .with(SubscriberOptions.defaults().withBackpressure(Duration.ofMinutes(5)))
-                    .deliveries()
-                    .concatMap(delivery -> instance.delay(40).thenReturn(delivery))
-                    .subscribe(delivery -> receive(instance, delivery), run::fail);
+            subscribeSlowly(
+                    new Inbox(instance, FEED, Kind.BACKPRESSURE, now()),
+                    topic(instance, FEED)
+                            .with(SubscriberOptions.defaults().withBackpressure(Duration.ofMinutes(5)))
+                            .deliveries());
         }
     }
 
@@ -101,192 +103,108 @@ final class TopicWorkload extends Workload {
                 .deliveries();
     }
 
-    private void subscribeSlowly(Instance instance, SimulationRandom random) {
-        Inbox inbox = new Inbox();
-        slowInboxes.put(instance, inbox);
-        Overflow overflow = random.nextBoolean() ? Overflow.DROP_OLDEST : Overflow.DROP_NEWEST;
-        withSmallBuffer(topic(instance, TOPICS.get(0)), overflow, random.nextBoolean(), random)
-                .concatMap(delivery ->
-                        instance.delay(delivery instanceof Gap ? 1 : 200).thenReturn(delivery))
-                .subscribe(
-                        delivery -> {
-                            if (delivery instanceof Gap<String> gap) {
-                                inbox.gaps.add(gap);
-                            } else {
-                                receive(instance, inbox, (Message<String>) delivery);
-                            }
-                        },
-                        run::fail);
+    private void subscribeSlowly(Inbox inbox, Flux<Delivery<String>> deliveries) {
+        subscribe(inbox, deliveries.concatMap(delivery -> inbox.instance
+                .delay(delivery instanceof Gap ? 1 : HANDLING)
+                .thenReturn(delivery)));
     }
 
     @Override
     void act(Instance instance, SimulationRandom random) {
-        if (random.nextInt(25) == 0 && plan.has(Feature.BACKPRESSURE) && feeds++ == 0) {
-            Source source = new Source(instance, FEED, Priority.NORMAL);
-            List<Sent> feed = Stream.generate(() -> next(source)).limit(80).toList();
-            call(
-                    instance,
-                    "publishAll",
-                    80 * 40 + PROMPT,
-                    topic(instance, FEED)
-                            .publishAll(
-                                    Flux.fromIterable(feed).map(message -> message.number + " " + "x".repeat(32_000)))
-                            .doOnSuccess(done -> feed.forEach(message -> accepted.set(message.number))));
-            return;
-        }
         String name = TOPICS.get(random.nextInt(4) > 0 ? 0 : random.nextInt(TOPICS.size()));
-        Source source = new Source(instance, name, random.nextInt(10) == 0 ? Priority.CRITICAL : Priority.NORMAL);
-        int maxBurst = plan.has(Feature.SMALL_BUFFERS) && random.nextInt(10) == 0 ? 60 : 4;
-        for (int burst = random.nextInt(1, maxBurst); burst > 0; burst--) {
-            publish(source, random);
+        int action = random.nextInt(25);
+        if (action == 0 && isFeedDue()) {
+            feed(instance);
+        } else if (action < 4) {
+            visit(instance, random);
+        } else if (action < 9) {
+            stream(instance, VISITED, random);
+        } else if (action < 11) {
+            stream(instance, name, random);
+        } else if (action < 14) {
+            notifyUsers(instance, random);
+        } else {
+            Priority priority = random.nextInt(10) == 0 ? Priority.CRITICAL : Priority.NORMAL;
+            int maxBurst = plan.has(Feature.SMALL_BUFFERS) && random.nextInt(5) == 0 ? 60 : 4;
+            for (int burst = random.nextInt(1, maxBurst); burst > 0; burst--) {
+                publish(instance, name, priority, random);
+            }
         }
     }
 
-    /** Publishes every millisecond across the start of a fault, which the two ends of a link notice at different times. */
-    private void streamFrom(int host) {
-        SimulationRandom random = SimulationRandom.derive(plan.seed(), "stream");
-        timeline.servingSince(now()).stream()
-                .filter(instance -> instance.host == host)
-                .forEach(instance -> Flux.range(0, 6)
-                        .concatMap(i -> instance.delay(1))
-                        .filter(due -> instance.makesCalls)
-                        .subscribe(
-                                due -> publish(new Source(instance, TOPICS.get(0), Priority.NORMAL), random),
-                                run::fail));
+    /** Ends the instance's subscription to the visited topic, or begins one. */
+    private void visit(Instance instance, SimulationRandom random) {
+        Disposable visit = visits.remove(instance);
+        if (visit != null) {
+            visit.dispose();
+        } else {
+            boolean isReplay = random.nextInt(3) == 0;
+            Topic<String> topic = topic(instance, VISITED);
+            visits.put(
+                    instance,
+                    subscribe(
+                            new Inbox(instance, VISITED, isReplay ? Kind.REPLAY : Kind.LIVE, now()),
+                            (isReplay ? topic.from(Start.RETAINED) : topic).deliveries()));
+        }
     }
 
-    private void publish(Source source, SimulationRandom random) {
-        Instance instance = source.publisher;
-        Sent message = next(source);
+    /** Publishes every millisecond, across the start of a fault, which the two ends of a link notice at different times. */
+    private void stream(Instance instance, String name, SimulationRandom random) {
+        Flux.range(0, 6)
+                .concatMap(i -> instance.delay(1))
+                .filter(due -> instance.makesCalls)
+                .subscribe(due -> publish(instance, name, Priority.NORMAL, random), run::fail);
+    }
+
+    /** In some plans, one instance writes to all users once. */
+    private void notifyUsers(Instance instance, SimulationRandom random) {
+        for (int user = 0; user < USERS && hasManyUsers && !hasGreetedUsers; user++) {
+            publish(instance, USER + user, Priority.NORMAL, random);
+        }
+        hasGreetedUsers = true;
+        publish(instance, USER + random.nextInt(hasManyUsers ? USERS : 8), Priority.NORMAL, random);
+    }
+
+    /** One feed at a time, so that its duration has a bound. */
+    private boolean isFeedDue() {
+        return feedsLeft > 0 && (feeder == null || now() > Math.min(feedAt, feeder.exitedAt) + 2 * Timeline.RECOVERY);
+    }
+
+    private void feed(Instance instance) {
+        feedsLeft--;
+        feeder = instance;
+        feedAt = Instance.NEVER;
+        long began = now();
+        List<Publication> feed = Stream.generate(() -> next(instance, FEED, Priority.NORMAL))
+                .limit(FEED_LENGTH)
+                .toList();
         call(
                 instance,
-                "publish",
-                PROMPT,
-                topic(instance, source.topic)
-                        .publish(payload(message.number, random), source.priority)
-                        .doOnSuccess(done -> {
-                            accepted.set(message.number);
-                            expectEverywhere(
-                                    "a message arrives promptly",
-                                    instance,
-                                    message,
-                                    subscriber -> subscriber.startedAt > instance.leftAt
-                                            || inboxes.get(subscriber).received.get(message.number));
-                        }));
+                "publishAll",
+                FEED_LENGTH * HANDLING + PROMPT,
+                topic(instance, FEED)
+                        .publishAll(Flux.fromIterable(feed).map(message -> message.number() + " " + "x".repeat(32_000)))
+                        .doOnSuccess(done -> feed.forEach(this::accept))
+                        .doOnTerminate(() -> feedAt = now()),
+                unless("a subscriber was paused or unreachable", () -> timeline.instances.stream()
+                        .anyMatch(other -> other.exitedAt >= began - Timeline.RECOVERY
+                                && !timeline.wereConnected(instance, other, began, now()))));
     }
 
-    private Sent next(Source source) {
-        Sent message = new Sent(sent.size(), source, sequences.merge(source, 1L, Long::sum), now());
-        sent.add(message);
-        return message;
+    private void publish(Instance instance, String name, Priority priority, SimulationRandom random) {
+        Publication message = next(instance, name, priority);
+        publish(
+                topic(instance, name),
+                message,
+                name.startsWith(USER) ? message.number() + " " : payload(message.number(), random));
     }
 
-    private void receive(Instance subscriber, Delivery<String> delivery) {
-        Inbox inbox = inboxes.get(subscriber);
-        if (delivery instanceof Gap<String> gap) {
-            inbox.gaps.add(gap);
-            long linking = run.hasPartialViews() ? 1_000 : 0; // a ready member may still be choosing its neighbours
-            audit.check(
-                    "only a fault causes a gap",
-                    timeline.unlessFaultSince(Math.max(subscriber.startedAt, now() - 60_000))
-                            .applies()
-                            .getAsBoolean(),
-                    () -> subscriber + " received " + gap + " at " + now(),
-                    unless(
-                            "one of the two was joining or leaving",
-                            () -> subscriber.leftAt <= now()
-                                    || timeline.instances.stream()
-                                            .anyMatch(
-                                                    publisher -> gap.publisher().equals(publisher.origin)
-                                                            && publisher.leftAt
-                                                                    < Math.max(publisher.readyAt, subscriber.readyAt)
-                                                                            + linking)));
-        } else if (delivery instanceof Message<String> delivered) {
-            receive(subscriber, inbox, delivered);
-        }
-    }
-
-    private void receive(Instance subscriber, Inbox inbox, Message<String> delivered) {
-        Sent message = sent.get(number(delivered.value()));
-        Sent previous = inbox.latest.put(message.source, message);
-        Supplier<String> detail = () -> subscriber + " received " + message + " after " + previous;
-        inbox.received.set(message.number);
-        audit.check(
-                "messages arrive in order and at most once",
-                previous == null || previous.sequence < message.sequence,
-                detail);
-        audit.check(
-                "a skipped message is a gap",
-                previous == null
-                        || LongStream.range(previous.sequence + 1, message.sequence)
-                                .allMatch(skipped -> inbox.hasGap(message.source, skipped)),
-                detail);
-    }
-
+    /** A replay asks the members in turn, and waits a few seconds for each silent one. */
     @Override
-    void verify() {
-        for (Instance subscriber : timeline.servingSince(now())) {
-            accepted.stream()
-                    .mapToObj(sent::get)
-                    .filter(message ->
-                            subscriber.readyAt < message.at && subscriber.startedAt < message.source.publisher.leftAt)
-                    .forEach(message -> verify(subscriber, message));
-        }
-    }
-
-    private void verify(Instance subscriber, Sent message) {
-        Inbox inbox = inboxes.get(subscriber);
-        Instance publisher = message.source.publisher;
-        boolean hasArrived = inbox.received.get(message.number);
-        Supplier<String> detail = () -> subscriber + " lacks " + message + ", with the gaps "
-                + inbox.gaps.stream()
-                        .filter(gap -> gap.publisher().equals(publisher.origin)
-                                && gap.topic().equals(message.source.topic))
-                        .map(gap -> gap.reason() + " " + gap.from() + ".." + (gap.isOpenEnded() ? "" : gap.to()))
-                        .toList();
-        Inbox slow = slowInboxes.get(subscriber);
-        if (slow != null && hasArrived && message.source.topic.equals(TOPICS.get(0))) {
-            audit.check(
-                    "an overflow is reported",
-                    slow.received.get(message.number) || slow.hasGap(message.source, message.sequence),
-                    () -> "the slow subscriber of " + subscriber + " lacks " + message);
-        }
-        audit.check(
-                "a loss is reported",
-                hasArrived || inbox.hasGap(message.source, message.sequence),
-                detail,
-                unless(
-                        "no survivor saw its publisher in the subscriber's lifetime",
-                        () -> timeline.servingSince(now()).stream()
-                                .noneMatch(other ->
-                                        other.seen.getOrDefault(publisher.origin, -1L) >= subscriber.startedAt)),
-                unless(
-                        "a kill hid the start of a topic",
-                        () -> !publisher.isRunning()
-                                && (publisher.wasKilled || wasRejected(message))
-                                && subscriber.seen.containsKey(publisher.origin)
-                                && inbox.latest.keySet().stream()
-                                        .noneMatch(source -> source.publisher == publisher
-                                                && source.topic.equals(message.source.topic))));
-        audit.check(
-                "a retained message arrives",
-                hasArrived,
-                detail,
-                unless("its publisher was killed", () -> publisher.wasKilled),
-                unless(
-                        "its publisher stopped out of reach",
-                        () -> !publisher.isRunning()
-                                && !timeline.wereConnected(
-                                        publisher, subscriber, publisher.leftAt, publisher.exitedAt)),
-                unless(
-                        "its publisher was taken for killed",
-                        () -> inbox.hasGap(message.source, message.sequence)
-                                && (wasRejected(message)
-                                        || (run.hasPartialViews() && !timeline.isConnectedSince(message.at)))));
-    }
-
-    private boolean wasRejected(Sent message) {
-        return timeline.had(Fault.Kind.REJECT, message.at) || timeline.had(Fault.Kind.REJECT_PAIR, message.at);
+    boolean isHeldBack(Inbox inbox, Publication message) {
+        return inbox.kind == Kind.REPLAY
+                && now() < inbox.since + REPLAY_PATIENCE * plan.members() + Timeline.TRANSFER
+                && timeline.during(inbox.since, now()).findAny().isPresent();
     }
 
     private static Topic<String> topic(Instance instance, String name) {

@@ -8,12 +8,9 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
-import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
-import reactor.core.scheduler.Scheduler;
 
 /** Simulated instances with browser streams on default settings. Each declares "news" and the keyed "notices" at startup. */
 final class StreamCluster {
@@ -121,55 +118,5 @@ final class StreamCluster {
         cluster.awaitMembership(LONG);
         cluster.await(cluster.node(node).ready(), LONG);
         cluster.advance(SOON);
-    }
-
-    /** Virtual time with an instance's own wall clock. */
-    private record WallClock(Scheduler virtual, long offset, Runnable onWake) implements Scheduler {
-        @Override
-        public long now(TimeUnit unit) {
-            return virtual.now(unit) + unit.convert(offset, TimeUnit.MILLISECONDS);
-        }
-
-        @Override
-        public Disposable schedule(Runnable task) {
-            return virtual.schedule(task);
-        }
-
-        @Override
-        public Disposable schedule(Runnable task, long delay, TimeUnit unit) {
-            return virtual.schedule(task, delay, unit);
-        }
-
-        @Override
-        public Disposable schedulePeriodically(Runnable task, long delay, long period, TimeUnit unit) {
-            return virtual.schedulePeriodically(task, delay, period, unit);
-        }
-
-        @Override
-        public Worker createWorker() {
-            Worker worker = virtual.createWorker();
-            return new Worker() {
-                @Override
-                public Disposable schedule(Runnable task) {
-                    onWake.run();
-                    return worker.schedule(task);
-                }
-
-                @Override
-                public Disposable schedule(Runnable task, long delay, TimeUnit unit) {
-                    return worker.schedule(task, delay, unit);
-                }
-
-                @Override
-                public Disposable schedulePeriodically(Runnable task, long delay, long period, TimeUnit unit) {
-                    return worker.schedulePeriodically(task, delay, period, unit);
-                }
-
-                @Override
-                public void dispose() {
-                    worker.dispose();
-                }
-            };
-        }
     }
 }
