@@ -298,6 +298,9 @@ final class BrowserStreamWorkload extends Workload {
                 unless(
                         "it was away for longer than the buffer lasts",
                         () -> hasMoved && (hasSmallBuffer || now() - from > retention / 2)),
+                upTo("a critical message raced with a stop", () -> sent.stream()
+                        .anyMatch(message -> message.at() > earliest
+                                && message.racesWithStop(Math.min(now(), message.publisher().exitedAt)))),
                 unless("its topic was not declared", () -> page.channels.contains(Site.ROOM) && hasMoved),
                 unless(
                         "an instance found no buffer to copy",

@@ -71,10 +71,11 @@ final class Inbox {
                         && sequence <= gap.to());
     }
 
-    /** Returns whether an open-ended gap has arrived since a time, and after the last message of its source. */
-    boolean hasOpenGap(Source source, long from) {
+    /** Returns whether an open-ended gap has followed a message, or has arrived since a time and still applied to it. */
+    boolean hasOpenGap(Publication message, long from) {
+        Source source = message.source();
         Receipt last = latest.get(source);
-        long earliest = last == null ? from : Math.max(from, last.at);
+        long earliest = last == null ? from : Math.min(message.at(), Math.max(from, last.at));
         return gaps.stream()
                 .anyMatch(report -> report.gap.isOpenEnded() && report.at >= earliest && isOf(report.gap, source));
     }

@@ -166,6 +166,12 @@ abstract class MessageWorkload extends Workload {
                         () -> inbox.kind == Kind.REPLAY
                                 && publisher.leftAt <= now()
                                 && Math.abs(publisher.exitedAt - inbox.since) < TRANSFER),
+                upTo(
+                        "a critical message raced with a stop",
+                        () -> gap.isOpenEnded()
+                                && sent.stream()
+                                        .anyMatch(message ->
+                                                message.publisher().equals(publisher) && message.racesWithStop(now()))),
                 unless(
                         "one of the two was joining or leaving",
                         () -> subscriber.leftAt <= now()
@@ -218,15 +224,16 @@ abstract class MessageWorkload extends Workload {
         Source source = message.source();
         boolean hasArrived = inbox.has(message);
         boolean isNamed = !hasArrived && inbox.hasGap(source, message.sequence());
+        boolean isReported = hasArrived
+                || isNamed
+                || inbox.hasOpenGap(message, message.cutOffSince(subscriber, message.at(), timeline));
         Supplier<String> detail =
                 () -> inbox + " lacks " + message + " at " + now() + ", with the gaps " + inbox.describeGaps(source);
         boolean isHistory = message.at() <= inbox.since;
         Waiver departed = unless("a publisher left during a replay", () -> isHistory && publisher.leftAt <= now());
         audit.check(
                 "a loss is reported",
-                hasArrived
-                        || isNamed
-                        || inbox.hasOpenGap(source, message.cutOffSince(subscriber, message.at(), timeline)),
+                isReported,
                 detail,
                 departed,
                 unless(
@@ -257,10 +264,10 @@ abstract class MessageWorkload extends Workload {
                                 && !timeline.wereConnected(publisher, subscriber, inbox.since, now())),
                 upTo(
                         "its publisher was taken for killed",
-                        () -> isNamed
-                                && (wasRejected(message, subscriber)
-                                        || (run.hasPartialViews()
-                                                && timeline.mayHaveRemoved(publisher, subscriber, message.at())))));
+                        () -> (isNamed && wasRejected(message, subscriber))
+                                || (isReported
+                                        && run.hasPartialViews()
+                                        && timeline.mayHaveRemoved(publisher, subscriber, message.at()))));
     }
 
     /** A publisher that is declared dead for its silence causes a gap on all topics. */

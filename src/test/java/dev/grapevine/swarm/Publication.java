@@ -38,6 +38,11 @@ record Publication(int number, Source source, long sequence, long at) {
                         || !timeline.wereConnected(publisher, receiver, publisher.leftAt, publisher.exitedAt));
     }
 
+    /** Returns whether the message is critical and so late that it may arrive after its publisher's final digest. */
+    boolean racesWithStop(long now) {
+        return source.priority == Priority.CRITICAL && at >= Math.max(publisher().leftAt, now - TRANSFER);
+    }
+
     /** Returns whether no remaining member has been in contact with the publisher since an instance started. */
     boolean isFromStranger(Instance receiver, Timeline timeline) {
         return isStranded(receiver, timeline)

@@ -138,7 +138,8 @@ final class TopicWorkload extends MessageWorkload {
         if (visit != null) {
             visit.dispose();
         } else {
-            boolean isReplay = random.nextInt(3) == 0;
+            // In partial-view mode, a replay has only what the neighbours retain.
+            boolean isReplay = random.nextInt(3) == 0 && !run.hasPartialViews();
             Topic<String> topic = topic(instance, VISITED);
             visits.put(
                     instance,
