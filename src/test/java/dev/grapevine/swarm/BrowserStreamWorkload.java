@@ -301,6 +301,17 @@ final class BrowserStreamWorkload extends Workload {
                 upTo("a critical message raced with a stop", () -> sent.stream()
                         .anyMatch(message -> message.at() > earliest
                                 && message.racesWithStop(Math.min(now(), message.publisher().exitedAt)))),
+                upTo(
+                        "a fast clock hid whether its cursor precedes a departed publisher",
+                        () -> hasMoved
+                                && plan.has(Feature.CLOCK_SKEW)
+                                && sent.stream()
+                                        .anyMatch(message -> message.sequence() == 1
+                                                && message.at()
+                                                        > from
+                                                                - settings.heartbeat()
+                                                                        .toMillis()
+                                                && message.publisher().leftAt <= now())),
                 unless("its topic was not declared", () -> page.channels.contains(Site.ROOM) && hasMoved),
                 unless(
                         "an instance found no buffer to copy",

@@ -115,6 +115,9 @@ final class CausalTopicWorkload extends MessageWorkload {
                                 publisher, subscriber, message.at(), effect.at())
                         .anyMatch(outage -> outage.mayCauseRemovalBy(effect.at()))),
                 upTo(
+                        "a neighbour passed on what predates the subscriber",
+                        () -> run.hasPartialViews() && message.at() < subscriber.startedAt),
+                upTo(
                         "the two had yet to meet",
                         () -> effect.at() <= reader.firstHeardAt.getOrDefault(publisher, now())
                                 && message.cutOffSince(subscriber, effect.at(), timeline)

@@ -75,7 +75,9 @@ final class Inbox {
     boolean hasOpenGap(Publication message, long from) {
         Source source = message.source();
         Receipt last = latest.get(source);
-        long earliest = last == null ? from : Math.min(message.at(), Math.max(from, last.at));
+        long earliest = last == null || last.message.sequence() > message.sequence()
+                ? from
+                : Math.min(message.at(), Math.max(from, last.at));
         return gaps.stream()
                 .anyMatch(report -> report.gap.isOpenEnded() && report.at >= earliest && isOf(report.gap, source));
     }

@@ -19,6 +19,7 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -30,10 +31,17 @@ import reactor.core.publisher.Flux;
 @NullMarked
 abstract class MessageWorkload extends Workload {
 
+    /** The time that the announcement of a leave may take. */
+    private static final long LEAVE = 100;
+
     final List<Publication> sent = new ArrayList<>();
 
     private final BitSet accepted = new BitSet();
     private final Map<Source, Long> sequences = new HashMap<>();
+
+    /** Since when each publisher has had more topics than it keeps active. */
+    final Map<Instance, Long> manyTopicsSince = new HashMap<>();
+
     private final List<Inbox> inboxes = new ArrayList<>();
 
     MessageWorkload(SwarmRun run) {
@@ -165,7 +173,8 @@ abstract class MessageWorkload extends Workload {
                         "a publisher left during a replay",
                         () -> inbox.kind == Kind.REPLAY
                                 && publisher.leftAt <= now()
-                                && Math.abs(publisher.exitedAt - inbox.since) < TRANSFER),
+                                && publisher.exitedAt > inbox.since - TRANSFER
+                                && now() < inbox.since + TRANSFER),
                 upTo(
                         "a critical message raced with a stop",
                         () -> gap.isOpenEnded()
@@ -224,9 +233,11 @@ abstract class MessageWorkload extends Workload {
         Source source = message.source();
         boolean hasArrived = inbox.has(message);
         boolean isNamed = !hasArrived && inbox.hasGap(source, message.sequence());
-        boolean isReported = hasArrived
-                || isNamed
-                || inbox.hasOpenGap(message, message.cutOffSince(subscriber, message.at(), timeline));
+        long cutOffSince = message.cutOffSince(subscriber, message.at(), timeline);
+        long crowdedSince = manyTopicsSince.getOrDefault(publisher, Instance.NEVER);
+        BooleanSupplier isForgotten =
+                () -> crowdedSince <= now() && timeline.mayHaveRemoved(publisher, subscriber, message.at());
+        boolean isReported = hasArrived || isNamed || inbox.hasOpenGap(message, cutOffSince);
         Supplier<String> detail =
                 () -> inbox + " lacks " + message + " at " + now() + ", with the gaps " + inbox.describeGaps(source);
         boolean isHistory = message.at() <= inbox.since;
@@ -246,10 +257,17 @@ abstract class MessageWorkload extends Workload {
                                 && !wasLongSilent(publisher, subscriber)
                                 && !inbox.knows(publisher, source.topic())),
                 unless(
+                        "its publisher opened very many topics while cut off",
+                        () -> crowdedSince >= cutOffSince && isForgotten.getAsBoolean()),
+                unless(
                         "a kill hid the first messages after a leave",
-                        () -> publisher.wasKilled
+                        () -> (publisher.wasKilled || (!publisher.isRunning() && wasRejected(message, subscriber)))
                                 && message.at() >= publisher.leftAt
                                 && publisher.leftAt < publisher.exitedAt
+                                && inbox.latest.values().stream()
+                                        .map(Receipt::message)
+                                        .noneMatch(last -> last.publisher().equals(publisher)
+                                                && last.at() > publisher.leftAt + LEAVE)
                                 && message.isStranded(subscriber, timeline)));
         audit.check(
                 "a retained message arrives",
@@ -257,6 +275,7 @@ abstract class MessageWorkload extends Workload {
                 detail,
                 departed,
                 unless("its publisher ended before it could resend", () -> message.isStranded(subscriber, timeline)),
+                unless("its publisher has very many topics, and was cut off", isForgotten),
                 upTo(
                         "a replay gave up on a silent member",
                         () -> isNamed

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +52,6 @@ final class TopicWorkload extends MessageWorkload {
     private long feedAt = -Instance.NEVER;
     private @Nullable Instance feeder;
     private final boolean hasManyUsers = plan.seed() % 4 == 0;
-    private boolean hasGreetedUsers;
 
     TopicWorkload(SwarmRun run) {
         super(run);
@@ -159,10 +159,10 @@ final class TopicWorkload extends MessageWorkload {
 
     /** In some plans, one instance writes to all users once. */
     private void notifyUsers(Instance instance, SimulationRandom random) {
-        for (int user = 0; user < USERS && hasManyUsers && !hasGreetedUsers; user++) {
-            publish(instance, USER + user, Priority.NORMAL, random);
+        if (hasManyUsers && manyTopicsSince.isEmpty()) {
+            manyTopicsSince.put(instance, now());
+            IntStream.range(0, USERS).forEach(user -> publish(instance, USER + user, Priority.NORMAL, random));
         }
-        hasGreetedUsers = true;
         publish(instance, USER + random.nextInt(hasManyUsers ? USERS : 8), Priority.NORMAL, random);
     }
 
