@@ -260,6 +260,13 @@ class SwarmRegressionTest {
                 .fault(ONE_WAY, 16597, 15540, 5, 2));
     }
 
+    @Test
+    void messagesThatAZoneRelaysAfterALeaveRequireAnotherFinalDigest() {
+        verify(plan(181L, 4, BACKPRESSURE, ZONES)
+                .fault(REJECT, 8000, 8997, Fault.Aim.LEAVER, 0)
+                .fault(LEAVE_AND_STOP, 8001, 500, 3));
+    }
+
     private static void verify(Plan plan) {
         assertThat(new SwarmRun(plan).execute().audit.violations).isEmpty();
     }
