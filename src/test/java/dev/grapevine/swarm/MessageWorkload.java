@@ -19,7 +19,6 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -38,9 +37,6 @@ abstract class MessageWorkload extends Workload {
 
     private final BitSet accepted = new BitSet();
     private final Map<Source, Long> sequences = new HashMap<>();
-
-    /** Since when each publisher has had more topics than it keeps active. */
-    final Map<Instance, Long> manyTopicsSince = new HashMap<>();
 
     private final List<Inbox> inboxes = new ArrayList<>();
 
@@ -234,9 +230,7 @@ abstract class MessageWorkload extends Workload {
         boolean hasArrived = inbox.has(message);
         boolean isNamed = !hasArrived && inbox.hasGap(source, message.sequence());
         long cutOffSince = message.cutOffSince(subscriber, message.at(), timeline);
-        long crowdedSince = manyTopicsSince.getOrDefault(publisher, Instance.NEVER);
-        BooleanSupplier isForgotten =
-                () -> crowdedSince <= now() && timeline.mayHaveRemoved(publisher, subscriber, message.at());
+
         boolean isReported = hasArrived || isNamed || inbox.hasOpenGap(message, cutOffSince);
         Supplier<String> detail =
                 () -> inbox + " lacks " + message + " at " + now() + ", with the gaps " + inbox.describeGaps(source);
@@ -257,9 +251,6 @@ abstract class MessageWorkload extends Workload {
                                 && !wasLongSilent(publisher, subscriber)
                                 && !inbox.knows(publisher, source.topic())),
                 unless(
-                        "its publisher opened very many topics while cut off",
-                        () -> crowdedSince >= cutOffSince && isForgotten.getAsBoolean()),
-                unless(
                         "a kill hid the first messages after a leave",
                         () -> (publisher.wasKilled || (!publisher.isRunning() && wasRejected(message, subscriber)))
                                 && message.at() >= publisher.leftAt
@@ -275,7 +266,6 @@ abstract class MessageWorkload extends Workload {
                 detail,
                 departed,
                 unless("its publisher ended before it could resend", () -> message.isStranded(subscriber, timeline)),
-                unless("its publisher has very many topics, and was cut off", isForgotten),
                 upTo(
                         "a replay gave up on a silent member",
                         () -> isNamed

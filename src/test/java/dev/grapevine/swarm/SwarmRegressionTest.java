@@ -267,6 +267,12 @@ class SwarmRegressionTest {
                 .fault(LEAVE_AND_STOP, 8001, 500, 3));
     }
 
+    @Test
+    void aPublisherWithManyTopicsResendsWhatAStalledLinkHasLost() {
+        verify(plan(172L, 4, BACKPRESSURE, Feature.SMALL_BUFFERS, Feature.CAUSAL_TOPICS)
+                .fault(ONE_WAY, 14188, 17978, 3, 0));
+    }
+
     private static void verify(Plan plan) {
         assertThat(new SwarmRun(plan).execute().audit.violations).isEmpty();
     }

@@ -48,6 +48,7 @@ final class TopicWorkload extends MessageWorkload {
     private static final long REPLAY_PATIENCE = 4_000;
 
     private final Map<Instance, Disposable> visits = new HashMap<>();
+    private boolean hasGreetedUsers;
     private int feedsLeft;
     private long feedAt = -Instance.NEVER;
     private @Nullable Instance feeder;
@@ -159,8 +160,8 @@ final class TopicWorkload extends MessageWorkload {
 
     /** In some plans, one instance writes to all users once. */
     private void notifyUsers(Instance instance, SimulationRandom random) {
-        if (hasManyUsers && manyTopicsSince.isEmpty()) {
-            manyTopicsSince.put(instance, now());
+        if (hasManyUsers && !hasGreetedUsers) {
+            hasGreetedUsers = true;
             IntStream.range(0, USERS).forEach(user -> publish(instance, USER + user, Priority.NORMAL, random));
         }
         publish(instance, USER + random.nextInt(hasManyUsers ? USERS : 8), Priority.NORMAL, random);

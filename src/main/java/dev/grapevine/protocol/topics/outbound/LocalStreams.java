@@ -584,7 +584,7 @@ public final class LocalStreams {
         return mayBeServing;
     }
 
-    /** Evicts idle streams, unless a peer is unlinked: it would not learn their positions when it reconnects. */
+    /** Evicts idle streams, unless a peer is unlinked or stalled: it would not learn their positions when it reconnects. */
     public void evictIdle(long now, Effects out) {
         if (readers.areAllLinked()) {
             for (LocalStream stream : streams.evictIdle(now)) {

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.topics.outbound;
 
+import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.topics.stream.Limits;
@@ -78,9 +79,11 @@ final class Readers {
         return guests.isEmpty();
     }
 
-    /** Returns whether no reader is unlinked, so that none will need a digest when it reconnects. */
+    /** Returns whether no reader is unlinked or stalled, so that none will need a digest when it reconnects. */
     boolean areAllLinked() {
-        return unlinked.isEmpty();
+        return unlinked.isEmpty()
+                && linked.keySet().stream()
+                        .noneMatch(peer -> topology.cluster().peers().health(peer) == LinkState.STALLED);
     }
 
     /**
