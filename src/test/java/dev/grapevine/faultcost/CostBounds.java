@@ -23,6 +23,11 @@ public final class CostBounds {
         return bound(column, Fault.KILL, Fault.VANISH, Fault.SHORT_PAUSES, Fault.LONG_PAUSES);
     }
 
+    /** For a member that is killed or vanishes. */
+    public static long loss(Column column) {
+        return bound(column, Fault.KILL, Fault.VANISH);
+    }
+
     public static long starvation(Column column) {
         return bound(column, Fault.STARVATION);
     }

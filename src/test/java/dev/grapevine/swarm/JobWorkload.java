@@ -1,8 +1,10 @@
 package dev.grapevine.swarm;
 
 import static dev.grapevine.swarm.Audit.unless;
+import static dev.grapevine.swarm.Audit.upTo;
 
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.faultcost.CostBounds;
 import dev.grapevine.faultcost.Figure.Column;
 import dev.grapevine.queue.DeadJob;
 import dev.grapevine.queue.JobOptions;
@@ -11,92 +13,218 @@ import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.simulation.SimulationRandom;
 import dev.grapevine.swarm.Audit.Waiver;
+import dev.grapevine.swarm.JobHistory.Attempt;
+import dev.grapevine.swarm.JobHistory.Kind;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.NullMarked;
 import reactor.core.publisher.Mono;
 
-/** Every instance enqueues and works. Each accepted job must end as done or as a dead letter. */
+/** Every instance enqueues and works. Each accepted job must end as done or as a dead letter, and repeats need a cause. */
+@NullMarked
 final class JobWorkload extends Workload {
 
-    private enum Kind {
-        PLAIN,
-        DELAYED,
-        KEYED,
-        WITH_ID,
-        /** Passed to {@code send} instead. */
-        SENT,
-        /** Delayed, and cancelled once it is accepted. */
-        CANCELLED,
-        /** Fails in its first attempt. */
-        FLAKY,
-        /** Fails in both of its attempts. */
-        BROKEN
-    }
+    private static final List<Kind> KINDS = List.of(Kind.values());
+    private static final long MAX_DELAY = 20_000;
 
-    private record Ticket(int number, Kind kind, Instance sender, long at, long delay, int predecessor) {}
+    /** The others take over the jobs of a dead owner after this time, and each that is unable adds a turn. */
+    private static final long TAKEOVER = 5_000;
 
-    private record Receipt(Ticket ticket, long at, boolean wasAlone) {}
+    private static final long TURN = 2_000;
 
-    private final List<Ticket> tickets = new ArrayList<>();
-    private final List<Receipt> accepted = new ArrayList<>();
-    private final BitSet started = new BitSet();
-    private final BitSet done = new BitSet();
-    private final BitSet cancelled = new BitSet();
+    private final Routes routes;
+    private final List<JobHistory> jobs = new ArrayList<>();
 
     /** For each instance, its last keyed job that was accepted. */
-    private final Map<Instance, Integer> lastKeyed = new HashMap<>();
+    private final Map<Instance, JobHistory> lastKeyed = new HashMap<>();
 
-    private final Map<Ticket, Instance> runningKeyed = new LinkedHashMap<>();
+    private final Map<JobHistory, JobHistory> predecessors = new HashMap<>();
 
     JobWorkload(SwarmRun run) {
         super(run, Column.JOBS);
+        routes = new Routes(run);
     }
 
     @Override
     void start(Instance instance) {
         queue(instance, Kind.PLAIN)
-                .work(job -> work(instance, tickets.get(number(job.value())), job.attempt()))
+                .work(job -> work(instance, jobs.get(number(job.value())), job.attempt()))
                 .onErrorComplete(error -> instance.leftAt <= now())
                 .subscribe(null, run::fail);
+        instance.exited.asMono().subscribe(null, run::fail, () -> jobs.stream()
+                .filter(job -> job.kind != Kind.KEYED && job.attempts.stream().anyMatch(one -> one.isOpenOn(instance)))
+                .forEach(job -> expectRestart(job, instance)));
     }
 
-    private Mono<?> work(Instance worker, Ticket ticket, int attempt) {
-        Supplier<String> detail = () -> ticket + " on " + worker + " at " + now();
-        Waiver[] waivers = {timeline.unlessFaultSince(ticket.at), unlessDownSince(ticket.at)};
-        started.set(ticket.number);
-        long early = ticket.at + ticket.delay - run.clockSkew() - 1 - now();
-        audit.check("a job is not early", early <= 0, detail, run.clocks.unlessWrongBy(early));
-        audit.check(
-                "a job that is done or cancelled does not run",
-                !done.get(ticket.number) && !cancelled.get(ticket.number),
-                detail,
-                waivers);
-        if (ticket.kind == Kind.BROKEN || (ticket.kind == Kind.FLAKY && attempt == 1)) {
+    private Mono<?> work(Instance worker, JobHistory job, int number) {
+        Attempt attempt = new Attempt(worker, now());
+        boolean overlaps = job.isRunning();
+        job.attempts.add(attempt);
+        checkStart(job, overlaps);
+        run.offer(Fault.Aim.HOLDER, worker);
+        if (job.kind == Kind.BROKEN || (job.kind == Kind.FLAKY && number == 1)) {
+            attempt.endedAt = now();
+            attempt.hasFailed = true;
             return Mono.error(new IllegalStateException("bug"));
-        } else if (ticket.kind == Kind.KEYED) {
-            audit.check(
-                    "the jobs of a key run in order",
-                    (ticket.predecessor < 0 || done.get(ticket.predecessor))
-                            && runningKeyed.values().stream().noneMatch(Instance::isRunning),
-                    detail,
-                    timeline.unlessSeparatedSince(ticket.at),
-                    unlessDownSince(ticket.at));
-            runningKeyed.put(ticket, worker);
         }
-        return worker.delay(ticket.number % 20 == 0 && ticket.kind == Kind.PLAIN ? 4_000 : ticket.number * 37L % 400)
-                .doOnNext(end -> done.set(ticket.number))
-                .doOnNext(end -> runningKeyed.remove(ticket))
-                .doOnCancel(() -> runningKeyed.remove(ticket));
+        return worker.delay(job.kind == Kind.PLAIN && job.number % 8 == 0 ? 4_000 : 20 + job.number * 37L % 400)
+                .doOnNext(end -> {
+                    attempt.endedAt = now();
+                    job.doneAt = Math.min(job.doneAt, now());
+                })
+                .doOnCancel(() -> attempt.endedAt = Math.min(attempt.endedAt, now()));
     }
 
-    private Waiver unlessDownSince(long from) {
+    private void checkStart(JobHistory job, boolean overlaps) {
+        long early = job.dueAt - run.clockSkew() - 1 - now();
+        audit.check("a job is not early", early <= 0, job::toString, run.clocks.unlessWrongBy(early, job.at));
+        audit.check(
+                "a job runs once, and not after it is cancelled",
+                job.repeats() <= 0,
+                job::toString,
+                upTo("once for each lost worker", () -> job.repeats() <= job.lostAttempts()),
+                upTo(
+                        "once for each separation or restart alone",
+                        () -> job.repeats()
+                                <= job.lostAttempts()
+                                        + job.plannedAttempts() * (job.separations() + job.loneStarts())));
+        audit.check(
+                "a job runs on one member at a time",
+                !overlaps,
+                job::toString,
+                unless("live members were separated", () -> job.separations() > 0));
+        if (job.attempts.size() == 1 && job.mayHaveRivalOwners()) {
+            audit.check(
+                    "a job that two members may own waits for a silent one",
+                    !job.hasPassedSilentMember(),
+                    job::toString);
+        } else if (job.kind == Kind.KEYED) {
+            JobHistory previous = predecessors.get(job);
+            jobs.stream()
+                    .filter(other -> other.kind == Kind.KEYED && !other.equals(job))
+                    .filter(other -> other.equals(previous) || other.isRunning())
+                    .forEach(other -> audit.check(
+                            "the jobs of a key run in order, one at a time",
+                            other.isDone() && !other.isRunning(),
+                            () -> other + "; " + job,
+                            unless("live members were separated", () -> job.separations() + other.separations() > 0),
+                            unless("a member restarted alone", () -> job.loneStarts() + other.loneStarts() > 0)));
+        }
+    }
+
+    private void expectRestart(JobHistory job, Instance lost) {
+        long began = now();
+        int attempts = job.attempts.size();
+        long limit = CostBounds.loss(Column.JOB_RESTART) + (job.sender.isRunning() ? 0 : TAKEOVER + TURN);
+        after(
+                limit,
+                () -> audit.check(
+                        "the job of a lost worker restarts promptly",
+                        job.attempts.size() > attempts || job.isDone() || job.isRunning(),
+                        () -> job + " after the end of " + lost + " at " + began,
+                        unless("a member restarted alone", job::mayAwaitAbsentMember),
+                        unless("no other member had it", () -> !job.wasCopied && job.sender.leftAt <= now()),
+                        unless("a second member was lost or cut off", () -> job.crashes() > 1),
+                        unless(
+                                "no majority stayed",
+                                () -> 2 * timeline.servingSince(began).size() <= plan.members())));
+    }
+
+    @Override
+    void act(Instance instance, SimulationRandom random) {
+        if (Pacing.skips(run, instance, random)) {
+            return;
+        }
+        // Delayed jobs outlive their senders, so that faults meet their adoption.
+        Kind kind = random.nextInt(4) == 0 ? Kind.DELAYED : KINDS.get(random.nextInt(KINDS.size()));
+        long delay = kind == Kind.CANCELLED ? 10_000 : kind == Kind.DELAYED ? random.nextLong(MAX_DELAY) : 0;
+        JobHistory job = new JobHistory(run, jobs.size(), kind, instance, delay);
+        jobs.add(job);
+        String payload = payload(job.number, random);
+        if (kind == Kind.SENT) {
+            Mono<Void> sent = queue(instance, kind)
+                    .send(payload)
+                    .doOnSuccess(end -> audit.check("send completes after its job", job.isDone(), job::toString));
+            call(instance, "send", PROMPT, sent, unlessStruck(job), unlessNoWorkerSince(job.at));
+            return;
+        } else if (kind == Kind.KEYED && lastKeyed.containsKey(instance)) {
+            predecessors.put(job, lastKeyed.get(instance));
+        }
+        enqueue(instance, job, payload, () -> accept(job));
+        if (kind == Kind.TWIN) {
+            List<Instance> serving = timeline.servingSince(now());
+            Instance other = serving.isEmpty() ? instance : serving.get(random.nextInt(serving.size()));
+            job.twinSender = other;
+            other.delay(random.nextInt(3))
+                    .filter(due -> other.makesCalls)
+                    .subscribe(due -> enqueue(other, job, payload, () -> job.twinAcceptedAt = now()), run::fail);
+        }
+    }
+
+    private void enqueue(Instance sender, JobHistory job, String payload, Runnable onAccepted) {
+        JobOptions options = JobOptions.defaults().withDelay(Duration.ofMillis(job.dueAt - job.at));
+        boolean isNamed = job.kind == Kind.TWIN || job.kind == Kind.CANCELLED;
+        Mono<String> id = queue(sender, job.kind).enqueue(payload, isNamed ? options.withId(job.id()) : options);
+        call(sender, "enqueue", PROMPT, id.doOnNext(any -> onAccepted.run()), unlessNoWorkerSince(now()));
+    }
+
+    private void accept(JobHistory job) {
+        job.accept();
+        if (job.kind == Kind.CANCELLED) {
+            cancel(job);
+        } else if (job.kind == Kind.KEYED) {
+            lastKeyed.merge(job.sender, job, (one, other) -> one.number > other.number ? one : other);
+        } else {
+            long due = Math.max(now(), job.dueAt + (job.kind == Kind.DELAYED ? run.clockSkew() : 0));
+            after(due - now(), () -> afterCost(due, PROMPT, () -> checkStarted(job)));
+        }
+    }
+
+    private void checkStarted(JobHistory job) {
+        audit.check(
+                "a job starts promptly",
+                !job.attempts.isEmpty(),
+                job::toString,
+                unless(
+                        "its delay follows a wrong clock",
+                        () -> job.kind == Kind.DELAYED && run.clocks.errorSince(job.at) > 0),
+                timeline.unlessUnhealthy(job.at, job.sender),
+                unless("a member restarted alone", job::mayAwaitAbsentMember),
+                unlessStruck(job),
+                unlessNoWorkerSince(job.at));
+    }
+
+    private void cancel(JobHistory job) {
+        long began = now();
+        Mono<Boolean> cancelled = queue(job.sender, job.kind).cancel(job.id()).doOnNext(existed -> {
+            job.cancelledAt = existed && job.attempts.isEmpty() ? now() : Instance.NEVER;
+            audit.check("cancel finds a waiting job", existed || !job.attempts.isEmpty(), job::toString);
+        });
+        call(
+                job.sender,
+                "cancel",
+                PROMPT,
+                cancelled,
+                upTo(
+                        "it waits for a struck member",
+                        () -> now() - began <= 4 * JobHistory.AGREEMENT + PROMPT
+                                && routes.hasStruck(any -> true, began)));
+    }
+
+    /** A job with an id, or whose owner has changed, waits for all members. */
+    private Waiver unlessStruck(JobHistory job) {
+        return unless(
+                "a struck worker may have received it",
+                () -> (job.kind == Kind.TWIN || job.sender.leftAt <= now())
+                        ? routes.hasStruck(any -> true, job.at)
+                        : routes.mayHaveChosenStruck(job.dueAt));
+    }
+
+    private Waiver unlessNoWorkerSince(long from) {
         return unless("all members were down", () -> timeline.instances.stream()
                 .anyMatch(last -> last.leftAt <= now()
                         && last.exitedAt >= from
@@ -104,136 +232,59 @@ final class JobWorkload extends Workload {
     }
 
     @Override
-    void act(Instance instance, SimulationRandom random) {
-        Kind kind = random.nextInt(4) == 0 ? Kind.PLAIN : Kind.values()[random.nextInt(Kind.values().length)];
-        long delay = kind == Kind.CANCELLED ? 10_000 : kind == Kind.DELAYED ? random.nextLong(8_000) : 0;
-        Ticket ticket = new Ticket(tickets.size(), kind, instance, now(), delay, lastKeyed.getOrDefault(instance, -1));
-        tickets.add(ticket);
-        if (kind == Kind.SENT) {
-            call(
-                    instance,
-                    "send",
-                    PROMPT,
-                    queue(instance, kind)
-                            .send(payload(ticket.number, random))
-                            .doOnSuccess(end -> audit.check(
-                                    "send completes after its job", done.get(ticket.number), ticket::toString)),
-                    unlessDownSince(now()));
-            return;
-        }
-        JobOptions options = JobOptions.defaults().withDelay(Duration.ofMillis(delay));
-        call(
-                instance,
-                "enqueue",
-                PROMPT,
-                queue(instance, kind)
-                        .enqueue(
-                                payload(ticket.number, random),
-                                kind == Kind.WITH_ID ? options.withId("job-" + ticket.number) : options)
-                        .doOnNext(id -> accept(ticket, id)),
-                unlessDownSince(now()));
-    }
-
-    private void accept(Ticket ticket, String id) {
-        Instance sender = ticket.sender;
-        if (ticket.kind == Kind.CANCELLED) {
-            call(
-                    sender,
-                    "cancel",
-                    PROMPT,
-                    queue(sender, ticket.kind).cancel(id).doOnNext(existed -> cancelled.set(ticket.number, existed)),
-                    unlessDownSince(now()));
-            return;
-        }
-        accepted.add(new Receipt(ticket, now(), sender.node.members().stream().allMatch(member -> member.origin()
-                .equals(sender.origin))));
-        if (ticket.kind == Kind.KEYED) {
-            lastKeyed.merge(sender, ticket.number, Math::max);
-        } else {
-            after(
-                    ticket.delay + run.clockSkew() + PROMPT,
-                    () -> audit.check(
-                            "a job starts promptly",
-                            started.get(ticket.number),
-                            ticket::toString,
-                            unless(
-                                    "its delay follows a wrong clock",
-                                    () -> ticket.delay > 0 && run.clocks.wereWrongBy(1)),
-                            timeline.unlessFaultSince(ticket.at),
-                            unlessDownSince(ticket.at)));
-        }
-    }
-
-    @Override
     void verify() {
         long began = now();
-        drainUntil(began + 15_000);
-        long late = lateJobs();
+        drainUntil(began + MAX_DELAY);
         boolean hasTimers = unfinished(stats -> stats.delayed() + stats.retrying()) > 0;
+        List<JobHistory> late = jobs.stream().filter(job -> !job.isDone()).toList();
         drainUntil(began + 900_000);
-        boolean awaitsClock = hasTimers && run.clocks.wereWrongBy(now() - began - 15_000);
+        boolean awaitsClock = hasTimers && run.clocks.wereWrongBy(now() - began - MAX_DELAY);
         audit.check(
                 "a healed queue drains promptly",
-                now() - began <= 15_000,
-                () -> "it took " + (now() - began) + " ms from " + began + " for " + late + " jobs",
-                unless(
-                        "the jobs of lost workers back off",
-                        () -> isIdle() && late <= WorkQueue.DEFAULT_CONCURRENCY * timeline.lostMembersSince(0)),
-                unless(
-                        "stale members wait",
-                        () -> isIdle()
-                                && plan.has(Feature.STORAGE)
-                                && unlessDownSince(0).applies().getAsBoolean()),
+                now() - began <= MAX_DELAY,
+                () -> "it took " + (now() - began) + " ms from " + began + " for "
+                        + late.stream().filter(JobHistory::isDone).toList(),
+                upTo(
+                        "a job is delayed after two crashes, or a restart alone",
+                        () -> now() - began <= 100_000
+                                && late.stream()
+                                        .filter(JobHistory::isDone)
+                                        .allMatch(job -> job.kind == Kind.KEYED
+                                                || job.crashes() > 1
+                                                || job.mayAwaitAbsentMember())),
                 unless("a delay or a backoff follows a wrong clock", () -> awaitsClock));
         for (Instance instance : timeline.servingSince(now())) {
             Map<Integer, DeadJob<String>> dead = run.cluster.await(
                     queue(instance, Kind.PLAIN).deadJobs().collectMap(job -> number(job.value())),
                     Duration.ofSeconds(5));
             dead.forEach((number, letter) -> audit.check(
-                    "only a failing job is given up", tickets.get(number).kind == Kind.BROKEN, letter::error));
+                    "a job is given up only after its last attempt",
+                    jobs.get(number).kind == Kind.BROKEN
+                            && jobs.get(number).attempts.size() >= 2,
+                    () -> jobs.get(number) + ": " + letter.error(),
+                    upTo(
+                            "four crashes end it earlier",
+                            () -> jobs.get(number).crashes() >= 4
+                                    && letter.error().contains("were lost"))));
+            List<JobHistory> accepted = jobs.stream()
+                    .filter(job -> job.acceptedAt != Instance.NEVER && job.kind != Kind.CANCELLED)
+                    .toList();
             long missing = accepted.stream()
-                    .filter(receipt -> !done.get(receipt.ticket.number)
-                            && !dead.containsKey(receipt.ticket.number)
-                            && hasSurvivingCopy(receipt))
+                    .filter(job -> !job.isDone() && !dead.containsKey(job.number) && job.hasSurvivingCopy())
                     .count();
-            accepted.forEach(receipt -> audit.check(
+            accepted.forEach(job -> audit.check(
                     "an accepted job is done or a dead letter",
-                    done.get(receipt.ticket.number) || dead.containsKey(receipt.ticket.number),
-                    () -> receipt + " at " + instance,
-                    unless("no copy survived", () -> !hasSurvivingCopy(receipt)),
-                    unless("it is still queued for a wrong clock", () -> awaitsClock && missing <= unfinished())));
+                    job.isDone() || dead.containsKey(job.number),
+                    () -> job + " at " + instance,
+                    unless("no copy survived", () -> !job.hasSurvivingCopy()),
+                    upTo("it is still queued for a wrong clock", () -> awaitsClock && missing <= unfinished())));
         }
-    }
-
-    /** The second copy can be on any member. */
-    private boolean hasSurvivingCopy(Receipt receipt) {
-        Instance sender = receipt.ticket.sender;
-        List<Instance> others = timeline.instances.stream()
-                .filter(other ->
-                        other != sender && other.startedAt <= receipt.at && receipt.ticket.at <= other.exitedAt)
-                .toList();
-        return timeline.survives(sender, receipt.at)
-                || (!receipt.wasAlone
-                        && !others.isEmpty()
-                        && others.stream().allMatch(other -> timeline.survives(other, receipt.at)));
     }
 
     private void drainUntil(long deadline) {
-        while (!isIdle() && now() < deadline) {
+        while (unfinished() > 0 && now() < deadline) {
             run.cluster.advance(Duration.ofSeconds(1));
         }
-    }
-
-    /** The keyed jobs count as one, because the first holds back the others. */
-    private long lateJobs() {
-        long keyed = tickets.stream()
-                .filter(ticket -> ticket.kind == Kind.KEYED && !done.get(ticket.number))
-                .count();
-        return Math.max(1, unfinished() - Math.max(0, keyed - 1));
-    }
-
-    private boolean isIdle() {
-        return unfinished() == 0;
     }
 
     private long unfinished() {
