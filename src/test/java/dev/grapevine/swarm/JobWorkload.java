@@ -162,6 +162,20 @@ final class JobWorkload extends Workload {
             other.delay(random.nextInt(3))
                     .filter(due -> other.makesCalls)
                     .subscribe(due -> enqueue(other, job, payload, () -> job.twinAcceptedAt = now()), run::fail);
+        } else if (kind == Kind.KEYED) {
+            // A second member enqueues for the key before it can know of the first job.
+            timeline.servingSince(now()).stream()
+                    .filter(other -> !other.equals(instance))
+                    .findFirst()
+                    .ifPresent(other -> other.delay(0)
+                            .filter(due -> other.makesCalls)
+                            .subscribe(
+                                    due -> {
+                                        JobHistory rival = new JobHistory(run, jobs.size(), kind, other, 0);
+                                        jobs.add(rival);
+                                        enqueue(other, rival, rival.number + " ", () -> accept(rival));
+                                    },
+                                    run::fail));
         }
     }
 

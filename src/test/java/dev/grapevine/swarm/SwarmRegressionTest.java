@@ -1,5 +1,9 @@
 package dev.grapevine.swarm;
 
+import static dev.grapevine.swarm.Fault.Aim.FINISHER;
+import static dev.grapevine.swarm.Fault.Aim.HOLDER;
+import static dev.grapevine.swarm.Fault.Aim.JOINER;
+import static dev.grapevine.swarm.Fault.Aim.LEAVER;
 import static dev.grapevine.swarm.Fault.Kind.DEPLOY;
 import static dev.grapevine.swarm.Fault.Kind.FAST_CLOCK;
 import static dev.grapevine.swarm.Fault.Kind.FORGET_CONNECTIONS;
@@ -271,6 +275,25 @@ class SwarmRegressionTest {
     void aPublisherWithManyTopicsResendsWhatAStalledLinkHasLost() {
         verify(plan(172L, 4, BACKPRESSURE, Feature.SMALL_BUFFERS, Feature.CAUSAL_TOPICS)
                 .fault(ONE_WAY, 14188, 17978, 3, 0));
+    }
+
+    @Test
+    void aKeyedJobOfAMemberThatHasLeftDoesNotOverlapWithAnother() {
+        verify(plan(95L, 3, JOBS, EXPECTED_MEMBERS, Feature.SHORT_LOG, Feature.BUSY)
+                .fault(POWER_CUT, 8000, 471, HOLDER, 0)
+                .fault(STOP, 23556, 500, 2)
+                .fault(DEPLOY, 28079, 267, LEAVER, 0)
+                .fault(LEAVE_AND_STOP, 28080, 500, 1)
+                .fault(DEPLOY, 44000, 109, JOINER, 0)
+                .fault(STOP, 44001, 500, 0)
+                .fault(PARTITION, 59628, 3037, LEAVER, 0)
+                .fault(STOP, 59629, 500, 2)
+                .fault(POWER_CUT, 70616, 10431, LEAVER, 0)
+                .fault(STOP, 70617, 500, 1)
+                .fault(PARTITION, 97138, 481, FINISHER, 0)
+                .fault(LEAVE_AND_STOP, 97265, 259, LEAVER, 0)
+                .fault(LEAVE_AND_STOP, 97266, 500, 1)
+                .fault(PARTITION, 98064, 24155, HOLDER, 0));
     }
 
     private static void verify(Plan plan) {

@@ -5,6 +5,7 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.peer.PeerView;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.runtime.support.ConflatedState;
 import dev.grapevine.runtime.support.ConflatedState.Change;
@@ -13,7 +14,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
@@ -21,7 +21,7 @@ import reactor.core.scheduler.Scheduler;
 /** The membership as users see it. Updated on the event loop; read and subscribed to from any thread. */
 public final class MembershipView {
 
-    private Predicate<Origin> hasLeft = member -> false;
+    private @Nullable PeerView peers;
 
     /** A member with its status. */
     private record MemberState(Member member, MemberStatus status) {}
@@ -127,12 +127,17 @@ public final class MembershipView {
         view.complete();
     }
 
-    public void setLeaveCheck(Predicate<Origin> check) {
-        hasLeft = check;
+    public void setPeers(PeerView source) {
+        peers = source;
     }
 
     /** Returns whether a member has announced its leave. Runs on the event loop. */
     public boolean hasLeft(Origin member) {
-        return hasLeft.test(member);
+        return peers != null && peers.hasLeft(member);
+    }
+
+    /** Returns whether a member has left but is still connected, so that it can still write. Runs on the event loop. */
+    public boolean hasDrainingPeer() {
+        return peers != null && peers.reachable().stream().anyMatch(peers::hasLeft);
     }
 }

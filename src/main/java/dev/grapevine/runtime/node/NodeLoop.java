@@ -74,7 +74,7 @@ final class NodeLoop {
         node.handshake().setMemberCount(() -> core.peers().present().size());
         node.handshake().onRedial(peer -> node.commands().accept(new Input.Redialled(peer)));
         node.handshake().setDeployment(core.deployment(), core.starts(), environment::now);
-        node.views().members().setLeaveCheck(core.peers()::hasLeft);
+        node.views().members().setPeers(core.peers());
         node.views().setBadLinksSource(core::badLinks);
         links.setPublishCapacity(core.publishCapacity());
         node.views().stores().setEntriesSource(core.stores()::entries);
