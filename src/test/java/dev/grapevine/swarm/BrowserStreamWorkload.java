@@ -274,7 +274,14 @@ final class BrowserStreamWorkload extends Workload {
                                             && view.resetAt >= message.cutOffSince(server, message.at(), timeline)),
                             unless(
                                     "its publisher was cut off before the instance started",
-                                    () -> message.isFromStranger(server, timeline)));
+                                    () -> message.isFromStranger(server, timeline)),
+                            unless(
+                                    "a kill hid the first messages after a leave",
+                                    () -> message.at() >= message.publisher().leftAt
+                                            && message.isStranded(server, timeline)
+                                            && (message.publisher().wasKilled
+                                                    || timeline.during(message.at(), message.publisher().exitedAt)
+                                                            .anyMatch(Outage::refusesConnections))));
                 }
                 return isDue;
             });

@@ -14,6 +14,9 @@ final class ContactModel {
     /** The time that a new instance gets to join. */
     private static final long MEETING = 1_500;
 
+    /** The longest interval between two dials of a seed. */
+    private static final long REDIAL = 5_000;
+
     private record Pair(Instance one, Instance other) {}
 
     private final Timeline timeline;
@@ -43,10 +46,19 @@ final class ContactModel {
                 .filter(third -> knows(younger, third) && knows(older, third))
                 .filter(third -> timeline.hasRoute(younger, third) && timeline.hasRoute(older, third))
                 .toList();
-        if (introducers.isEmpty()) {
+        // A new seed cannot dial the others. It waits for their dials, but only until one of them has given it a state.
+        boolean awaitsDial = younger.host < seeds
+                && older.host >= seeds
+                && younger.startedAt > 0
+                && timeline.now() < younger.startedAt + REDIAL
+                && introducers.stream().noneMatch(third -> third != younger && haveMet(third, older));
+        boolean mayBeOvertaken = awaitsDial
+                && present.stream().anyMatch(third -> third.startedAt < younger.startedAt && !haveMet(third, older));
+        if (introducers.isEmpty() || mayBeOvertaken) {
             strangers.compute(
                     new Pair(younger, older), (pair, earlier) -> timeline.addStrangers(younger, older, earlier));
-        } else if (wereInTouch(younger, older)
+        } else if (!awaitsDial
+                && wereInTouch(younger, older)
                 && introducers.stream().anyMatch(third -> wereInTouch(younger, third) && wereInTouch(older, third))) {
             met.add(new Pair(younger, older));
             met.add(new Pair(older, younger));

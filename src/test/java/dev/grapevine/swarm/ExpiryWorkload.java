@@ -109,7 +109,7 @@ final class ExpiryWorkload extends Workload {
                     unless("no copy survived", isLost),
                     unless(
                             "its writer missed the touch",
-                            () -> login != first && !timeline.hasReached(login.writer, first.writer, login.at)),
+                            () -> login.earlier != null && !timeline.hasReached(login.writer, first.writer, login.at)),
                     run.clocks.unlessWrongBy(
                             Math.min(remaining, first.deadline - run.clockSkew() - login.at - Timeline.TRANSFER),
                             first.at));

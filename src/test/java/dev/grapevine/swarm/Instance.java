@@ -1,7 +1,6 @@
 package dev.grapevine.swarm;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.simulation.SimulatedCluster;
 import java.time.Duration;
@@ -22,12 +21,6 @@ final class Instance {
     final Scheduler scheduler;
     final long startedAt;
     final Sinks.Empty<Void> exited = Sinks.empty();
-
-    /** All members that were ever in its view, and until when. */
-    final Map<Origin, Long> seen = new HashMap<>();
-
-    /** The members in its view, and since when. */
-    private final Map<Origin, Long> listedSince = new HashMap<>();
 
     /** The end of each pause, by its start. */
     final Map<Long, Long> pauses = new HashMap<>();
@@ -52,13 +45,6 @@ final class Instance {
         node = cluster.node(host);
         scheduler = cluster.scheduler(host);
         startedAt = cluster.time().toMillis();
-        node.views().subscribe(view -> {
-            seen.replaceAll((member, until) -> Math.min(until, cluster.time().toMillis()));
-            view.forEach(member -> seen.put(member.origin(), NEVER));
-            listedSince.keySet().retainAll(view.stream().map(Member::origin).toList());
-            view.forEach(member ->
-                    listedSince.putIfAbsent(member.origin(), cluster.time().toMillis()));
-        });
         node.bind().subscribe(null, stopped -> {}, () -> origin = node.self().origin());
     }
 
@@ -73,11 +59,6 @@ final class Instance {
 
     boolean lists(Instance other) {
         return node.members().stream().anyMatch(member -> member.origin().equals(other.origin));
-    }
-
-    /** Returns whether another instance has been missing from its view at some moment since a time. */
-    boolean lacked(Instance other, long since) {
-        return !lists(other) || listedSince.getOrDefault(other.origin, NEVER) >= since;
     }
 
     Mono<Long> delay(long millis) {

@@ -77,7 +77,7 @@ final class PlanGenerator {
         long turn = seed / Feature.WORKLOADS.size();
         List<Kind> kinds = new ArrayList<>();
         for (int i = 0; i < KINDS_IN_TURN; i++) {
-            kinds.add(KINDS.get((int) ((turn + i * (CYCLE / Feature.WORKLOADS.size())) % KINDS.size())));
+            kinds.add(KINDS.get((int) ((turn + (long) i * (CYCLE / Feature.WORKLOADS.size())) % KINDS.size())));
         }
         kinds.add(pick(List.of(Kind.PARTITION, Kind.PAUSE), random));
         Set<Feature> features = drawFeatures(Feature.WORKLOADS.get((int) (seed % Feature.WORKLOADS.size())), random);

@@ -192,7 +192,12 @@ final class RateLimitWorkload extends Workload {
                                 () -> caller + " at " + now() + " saw " + verdict + " after " + reset,
                                 unless(
                                         "a fault kept it from a copy",
-                                        () -> excess.mayMissReset(reset.call, new Grant(caller, began, now()))))));
+                                        () -> excess.mayMissReset(reset.call, new Grant(caller, began, now()))),
+                                unless(
+                                        "all instances were stopping",
+                                        () -> timeline.servingSince(reset.call.at())
+                                                        .isEmpty()
+                                                && caller.leftAt <= now()))));
     }
 
     /** Idle keys show a loss only at their next call. */

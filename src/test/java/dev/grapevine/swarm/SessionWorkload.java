@@ -243,7 +243,8 @@ final class SessionWorkload extends ReadLeaseWorkload {
                                 () -> reader + " from " + began + " to " + now() + " missed " + visit.login,
                                 Audit.unless(
                                         "the index lags behind a login that has just arrived",
-                                        () -> !visit.login.isHeldBy(reader, began)));
+                                        () -> !visit.login.isHeldBy(reader, began)
+                                                || reader.leftAt <= visit.login.at + PROMPT));
                     }
                 });
         callRead(reader, "a session's request", search);

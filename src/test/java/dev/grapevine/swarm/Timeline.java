@@ -180,16 +180,6 @@ final class Timeline {
         return instances.stream().filter(instance -> instance.served(from, now)).toList();
     }
 
-    Waiver unlessFaultSince(long from) {
-        return unless(
-                "a fault or its recovery",
-                () -> !isConnectedSince(from) || had(Fault.Kind.KILL, from) || had(Fault.Kind.FULL_DISK, from));
-    }
-
-    Waiver unlessSeparatedSince(long from) {
-        return unless("a network fault or a pause", () -> !isConnectedSince(from));
-    }
-
     boolean had(Fault.Kind kind, long from) {
         return during(from, now()).anyMatch(outage -> outage.kind() == kind);
     }
@@ -205,27 +195,6 @@ final class Timeline {
                         && lost.exitedAt >= from
                         && (lost.wasKilled || during(lost.leftAt, lost.exitedAt).anyMatch(Outage::separates)))
                 .count();
-    }
-
-    boolean wasStarved(Instance instance, long from) {
-        return during(from, now())
-                .anyMatch(outage ->
-                        outage.kind() == Fault.Kind.STARVE && outage.affects().test(instance.host, instance.host));
-    }
-
-    /** Returns how many instances have been starved, or had a lossy or thin link. */
-    long slowInstancesSince(long from) {
-        return instances.stream()
-                .filter(instance -> instance.exitedAt >= from
-                        && during(from, now())
-                                .anyMatch(outage ->
-                                        outage.slowsHost() && outage.affects().test(instance.host, instance.host)))
-                .count();
-    }
-
-    /** Like {@link #hadNetworkFault}, but a link that is merely lossy or thin does not count. */
-    boolean hadBrokenLinkSince(long from) {
-        return during(from, now()).anyMatch(outage -> outage.isOfNetwork() && !outage.slowsHost());
     }
 
     boolean hadFullDisk(int host) {
