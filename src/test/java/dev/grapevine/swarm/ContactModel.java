@@ -56,7 +56,8 @@ final class ContactModel {
                 && present.stream().anyMatch(third -> third.startedAt < younger.startedAt && !haveMet(third, older));
         if (introducers.isEmpty() || mayBeOvertaken) {
             strangers.compute(
-                    new Pair(younger, older), (pair, earlier) -> timeline.addStrangers(younger, older, earlier));
+                    new Pair(younger, older),
+                    (pair, earlier) -> timeline.addStrangers(younger, older, mayBeOvertaken, earlier));
         } else if (!awaitsDial
                 && wereInTouch(younger, older)
                 && introducers.stream().anyMatch(third -> wereInTouch(younger, third) && wereInTouch(older, third))) {

@@ -65,12 +65,12 @@ final class Timeline {
      * Records that a new instance cannot find an older one now, which separates them as a partition does. Returns the
      * outage, which the next call for them extends.
      */
-    Outage addStrangers(Instance younger, Instance older, @Nullable Outage earlier) {
+    Outage addStrangers(Instance younger, Instance older, boolean isReadyWithout, @Nullable Outage earlier) {
         long from =
                 earlier != null && earlier.overlaps(now(), now()) && outages.remove(earlier) ? earlier.from() : now();
         Outage outage = new Outage(
                 Fault.Kind.PARTITION,
-                from - CONTINUATION,
+                from - (isReadyWithout ? 2 * Outage.SUSPICION : CONTINUATION),
                 from,
                 now(),
                 host -> host == younger.host,
