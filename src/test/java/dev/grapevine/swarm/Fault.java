@@ -19,7 +19,9 @@ record Fault(Kind kind, long at, long duration, Aim aim, List<Integer> hosts) {
         /** It holds a lease, or works for another member. */
         HOLDER,
         LEAVER,
-        JOINER
+        JOINER,
+        /** Any instance, after some seconds without load, so that no later call has completed earlier work. */
+        IDLE
     }
 
     Fault withHosts(List<Integer> others) {

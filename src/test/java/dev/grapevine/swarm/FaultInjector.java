@@ -52,6 +52,9 @@ final class FaultInjector {
             return Mono.just(fault);
         }
         SimulationRandom random = SimulationRandom.derive(run.plan.seed(), "aim" + fault.at());
+        if (fault.aim() == Fault.Aim.IDLE) {
+            return run.rest(random.nextLong(2_000, MAX_AIMING)).thenReturn(aimedAt(random.nextInt(spare), fault));
+        }
         Duration lag = Duration.ofNanos(random.nextLong(random.nextInt(4) > 0 ? 5_000_000 : MAX_LAG * 1_000_000));
         return run.targets(fault.aim())
                 .map(target -> target.host)
@@ -63,9 +66,12 @@ final class FaultInjector {
                 .delayElement(lag, cluster.scheduler())
                 .doOnNext(target -> LongStream.of(0, Math.max(0, fault.duration() - SwarmRun.BURST_LEAD))
                         .forEach(run::burstAfter))
-                .map(target -> fault.withHosts(fault.hosts().stream()
-                        .map(offset -> (target + offset) % spare)
-                        .toList()));
+                .map(target -> aimedAt(target, fault));
+    }
+
+    private Fault aimedAt(int target, Fault fault) {
+        return fault.withHosts(
+                fault.hosts().stream().map(offset -> (target + offset) % spare).toList());
     }
 
     private Mono<?> inject(Fault fault) {

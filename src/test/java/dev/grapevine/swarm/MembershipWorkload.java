@@ -8,8 +8,10 @@ import dev.grapevine.replicated.Replicas;
 import dev.grapevine.simulation.SimulationRandom;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
@@ -18,6 +20,9 @@ final class MembershipWorkload extends Workload {
 
     /** The manual's longest time for a removal, when few instances can confirm it. */
     private static final long SLOWEST_REMOVAL = 30_000;
+
+    /** The members whose latest event on each instance was a suspicion. */
+    private final Map<Instance, Set<Instance>> suspects = new HashMap<>();
 
     private int revision;
 
@@ -60,6 +65,11 @@ final class MembershipWorkload extends Workload {
 
     private void check(Instance observer, Instance other, MembershipEvent.Type type, Map<Instance, Long> removedAt) {
         Supplier<String> detail = () -> observer + " saw " + type + " of " + other + " at " + now();
+        if (type == MembershipEvent.Type.SUSPECTED) {
+            suspects(observer).add(other);
+        } else if (type != MembershipEvent.Type.UPDATED) {
+            suspects(observer).remove(other);
+        }
         if (type == MembershipEvent.Type.DIED && !other.wasKilled && observer.readyAt < other.leftAt) {
             audit.check(
                     "only a fault causes a death",
@@ -97,6 +107,10 @@ final class MembershipWorkload extends Workload {
         }
     }
 
+    private Set<Instance> suspects(Instance observer) {
+        return suspects.computeIfAbsent(observer, first -> new HashSet<>());
+    }
+
     private static int revision(Instance reader, Instance subject) {
         return reader.node.members().stream()
                 .filter(member -> member.origin().equals(subject.origin))
@@ -109,6 +123,13 @@ final class MembershipWorkload extends Workload {
         List<Instance> serving = timeline.servingSince(now());
         for (Instance instance : serving) {
             compareView(instance);
+            audit.check(
+                    "each suspicion ends with an event",
+                    suspects(instance).stream().noneMatch(Instance::isRunning),
+                    () -> instance + " suspects "
+                            + serving.stream()
+                                    .filter(suspects(instance)::contains)
+                                    .toList());
             audit.check(
                     "all know the latest metadata",
                     serving.stream().allMatch(reader -> revision(reader, instance) == revision(instance, instance)),

@@ -133,7 +133,7 @@ final class PlanGenerator {
     /** Mostly strikes the target itself, but also one of its peers, or several members. */
     private static Plan strike(Plan plan, Kind kind, long at, long duration, SimulationRandom random) {
         int members = plan.members();
-        Aim aim = pick(List.of(Aim.values()), random);
+        Aim aim = pick(List.of(Aim.IDLE, Aim.CALLER, Aim.FINISHER, Aim.HOLDER, Aim.LEAVER, Aim.JOINER), random);
         Integer[] hosts =
                 switch (random.nextInt(8)) {
                     case 0 -> hosts(members, random.nextInt(1, members), 1);
@@ -141,6 +141,11 @@ final class PlanGenerator {
                     case 2 -> hosts(members, 0, kind.exits() && plan.has(Feature.STORAGE) ? members : 1);
                     default -> hosts(members, 0, 1);
                 };
+        if (kind == Kind.PARTITION && duration > Outage.SUSPICION && duration % 2 == 0) {
+            // The platform adds an instance on the target's side: the spare host is never among a fault's hosts.
+            return plan.fault(kind, at, duration, aim, hosts(members, 1, members - 1))
+                    .fault(Kind.SCALE_OUT, at + duration / 3, duration, 0);
+        }
         Plan struck = plan.fault(kind, at, duration, aim, hosts);
         return switch (aim) {
             case LEAVER, JOINER ->

@@ -56,6 +56,7 @@ final class SwarmRun {
     private final Sinks.Many<Long> bursts = Sinks.many().multicast().directBestEffort();
     private final Sinks.Many<Target> targets = Sinks.many().multicast().directBestEffort();
     private boolean isLoaded = true;
+    private long restingUntil;
 
     SwarmRun(Plan plan) {
         this.plan = plan;
@@ -187,8 +188,14 @@ final class SwarmRun {
                 .repeat(() -> instance.makesCalls)
                 .mergeWith(
                         bursts.asFlux().startWith(0L).flatMap(burst -> instance.delay(random.nextLong(2 * BURST_LEAD))))
-                .filter(due -> isLoaded && instance.makesCalls)
+                .filter(due -> isLoaded && timeline.now() >= restingUntil && instance.makesCalls)
                 .subscribe(due -> workload.act(instance, random), this::fail);
+    }
+
+    /** Suspends the load, and completes when it resumes. */
+    Mono<Long> rest(long millis) {
+        restingUntil = timeline.now() + millis;
+        return Mono.delay(Duration.ofMillis(millis), cluster.scheduler());
     }
 
     /** Ends the load on an instance that is about to stop. */
