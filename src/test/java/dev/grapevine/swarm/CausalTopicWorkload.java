@@ -114,9 +114,7 @@ final class CausalTopicWorkload extends MessageWorkload {
                 upTo("its publisher was declared dead", () -> separations(
                                 publisher, subscriber, message.at(), effect.at())
                         .anyMatch(outage -> outage.mayCauseRemovalBy(effect.at()))),
-                upTo(
-                        "a neighbour passed on what predates the subscriber",
-                        () -> run.hasPartialViews() && message.at() < subscriber.startedAt),
+                upTo("it predates the subscriber's readiness", () -> message.at() < subscriber.readyAt),
                 upTo(
                         "the two had yet to meet",
                         () -> effect.at() <= reader.firstHeardAt.getOrDefault(publisher, now())
@@ -136,7 +134,8 @@ final class CausalTopicWorkload extends MessageWorkload {
         return missingCauses(inbox, message).stream()
                 .mapToObj(sent::get)
                 .anyMatch(cause -> !cause.publisher().equals(message.publisher())
-                        && cause.at() >= inbox.since - Timeline.TRANSFER
+                        && (cause.at() >= inbox.since - Timeline.TRANSFER
+                                || !run.contacts.haveMet(inbox.instance, cause.publisher()))
                         && cause.publisher().exitedAt > now() - PATIENCE - Timeline.RECOVERY
                         && !inbox.hasGap(cause.source(), cause.sequence()));
     }

@@ -208,6 +208,10 @@ final class JobWorkload extends Workload {
                         () -> job.kind == Kind.DELAYED && run.clocks.errorSince(job.at) > 0),
                 timeline.unlessUnhealthy(job.at, job.sender),
                 unless("a member restarted alone", job::mayAwaitAbsentMember),
+                unless(
+                        "a starting member had the first turn to adopt it",
+                        () -> job.sender.leftAt <= now()
+                                && timeline.present().stream().anyMatch(joiner -> joiner.readyAt > job.dueAt)),
                 unlessStruck(job),
                 unlessNoWorkerSince(job.at));
     }

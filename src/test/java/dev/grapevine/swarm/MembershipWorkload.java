@@ -70,14 +70,18 @@ final class MembershipWorkload extends Workload {
         } else if (type != MembershipEvent.Type.UPDATED) {
             suspects(observer).remove(other);
         }
-        if (type == MembershipEvent.Type.DIED && !other.wasKilled && observer.readyAt < other.leftAt) {
+        boolean isRemoval = type == MembershipEvent.Type.DIED || type == MembershipEvent.Type.LEFT;
+        boolean wereServing = other.readyAt < other.leftAt && observer.served(other.leftAt - Timeline.TRANSFER, now());
+        if (isRemoval && wereServing && !other.wasKilled && other.leftAt <= now() && !run.hasPartialViews()) {
             audit.check(
-                    "only a fault causes a death",
-                    timeline.mayHaveRemoved(observer, other, now())
-                            || (other.leftAt <= now() && !timeline.isHealthy(other, other.leftAt)),
-                    detail);
+                    "a graceful stop is no death",
+                    type == MembershipEvent.Type.LEFT,
+                    detail,
+                    unless(
+                            "a fault hid the leave",
+                            () -> !timeline.wereConnected(observer, other, other.leftAt, now())));
         }
-        if (type == MembershipEvent.Type.DIED || type == MembershipEvent.Type.LEFT) {
+        if (isRemoval) {
             removedAt.put(other, now());
         } else if (removedAt.containsKey(other)) {
             long removed = removedAt.remove(other);

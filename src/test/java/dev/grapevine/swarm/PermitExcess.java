@@ -159,8 +159,10 @@ final class PermitExcess {
         return grants.stream().mapToLong(Grant::began).min().orElseThrow();
     }
 
-    boolean metFault(Grant grant) {
-        return timeline.during(grant.began, grant.at).anyMatch(outage -> outage.kind() != Fault.Kind.FULL_DISK);
+    int faultsMet(Grant grant) {
+        return (int) timeline.during(grant.began, grant.at)
+                .filter(outage -> outage.kind() != Fault.Kind.FULL_DISK)
+                .count();
     }
 
     /** A reset beats the older copies that it meets, unless it is lost first, or a delayed call counts again after it. */
@@ -168,8 +170,8 @@ final class PermitExcess {
         return wasDecidedAlone(read)
                 || timeline.during(reset.began, reset.at)
                         .anyMatch(outage -> outage.separates() && outage.to() >= reset.began)
-                || (metFault(reset)
-                        && (metFault(read)
+                || (faultsMet(reset) > 0
+                        && (faultsMet(read) > 0
                                 || timeline.instances.stream()
                                         .anyMatch(gone -> reset.began <= gone.exitedAt && gone.leftAt <= read.at)));
     }

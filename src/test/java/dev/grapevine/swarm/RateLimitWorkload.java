@@ -135,9 +135,9 @@ final class RateLimitWorkload extends Workload {
                 () -> grant + " took too long",
                 unless("its caller was paused or starved", () -> grant.caller().pausedUntil + PROMPT >= grant.began()));
         audit.check(PROMISE, all.size() == 1, () -> permit + " went to " + all, excess.waivers(all));
-        int charged = charges.merge(permit.key, excess.metFault(grant) ? 0 : -1, Integer::sum);
+        int charged = charges.merge(permit.key, excess.faultsMet(grant) - 1, Integer::sum);
         audit.check(
-                "a call takes one permit, or two if it meets a fault",
+                "a call takes one permit, and one more for each fault that it meets",
                 permit.number <= charged,
                 () -> permit + " went to " + grant + " after charges of " + charged);
     }
@@ -156,7 +156,13 @@ final class RateLimitWorkload extends Workload {
                         unless(
                                 "a fault delayed the first, or two members decided",
                                 () -> !timeline.isHealthy(last.caller(), last.began())
-                                        || excess.maySeeOtherCopy(last, grant)));
+                                        || excess.maySeeOtherCopy(last, grant)),
+                        Audit.upTo(
+                                "a handover delayed the first",
+                                () -> grant.at() - last.began() >= PACE - 30
+                                        && timeline.instances.stream()
+                                                .anyMatch(gone ->
+                                                        gone.leftAt <= last.at() && last.began() <= gone.exitedAt)));
             }
         });
         call(caller, "acquire", PROMPT + 2 * PACE * plan.members(), permit);
