@@ -159,6 +159,14 @@ final class MapWorkload extends Workload {
         }
     }
 
+    /** An application flushes what it has buffered. */
+    @Override
+    void actLast(Instance instance, SimulationRandom random) {
+        for (int call = 0; call < 12; call++) {
+            act(instance, random);
+        }
+    }
+
     /** Each instance counts in a key of its own. */
     private void overwrite(Instance writer) {
         Write write = new Write(Integer.toString(keys), writer, now());

@@ -202,7 +202,7 @@ final class SwarmRun {
     void makeLastCalls(Instance instance) {
         if (plan.has(Feature.BUSY) && instance.readyAt <= timeline.now()) {
             SimulationRandom random = SimulationRandom.derive(plan.seed(), "last calls of " + instance);
-            workloads.forEach(workload -> workload.act(instance, random));
+            workloads.forEach(workload -> workload.actLast(instance, random));
         }
         instance.makesCalls = false;
     }

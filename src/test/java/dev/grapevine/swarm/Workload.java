@@ -40,6 +40,11 @@ abstract class Workload {
     /** Makes one call on an instance that is ready. */
     abstract void act(Instance instance, SimulationRandom random);
 
+    /** Makes the last calls of an instance, at the end of its drain. */
+    void actLast(Instance instance, SimulationRandom random) {
+        act(instance, random);
+    }
+
     /** Checks the end state, once the cluster has healed and been silent. */
     abstract void verify();
 
