@@ -321,21 +321,13 @@ final class BrowserStreamWorkload extends Workload {
                                                 && message.publisher().leftAt <= now())),
                 unless("its topic was not declared", () -> page.channels.contains(Site.ROOM) && hasMoved),
                 unless(
-                        "an instance found no buffer to copy",
+                        "an instance started alone, with no buffer to copy",
                         () -> hasMoved
-                                && sites.values().stream()
-                                        .anyMatch(site -> site.instance.startedAt > 0
-                                                && site.readyAt > from - retention
-                                                && site.readyAt <= now()
-                                                && hasNoSource(site))));
-    }
-
-    private boolean hasNoSource(Site site) {
-        long until = site.readyAt;
-        return sites.values().stream()
-                .noneMatch(other -> other.readyAt < site.instance.startedAt
-                        && other.instance.leftAt > until
-                        && timeline.wereConnected(other.instance, site.instance, site.instance.startedAt, until));
+                                && timeline.present().stream()
+                                        .filter(joiner -> joiner.startedAt > 0 && joiner.readyAt > from - DISCOVERY)
+                                        .anyMatch(joiner -> timeline.instances.stream()
+                                                .noneMatch(
+                                                        other -> other.served(joiner.startedAt, joiner.startedAt)))));
     }
 
     /** A page must catch up with the map of its instance, unless that changes meanwhile. */

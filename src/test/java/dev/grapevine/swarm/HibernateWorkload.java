@@ -119,6 +119,9 @@ final class HibernateWorkload extends ReadLeaseWorkload {
     @Override
     void verify() {
         SimulationRandom random = SimulationRandom.derive(plan.seed(), "audit");
+        while (timeline.hasLostMemberSince(now() - 45_000)) { // until its locks have expired
+            run.cluster.advance(Duration.ofSeconds(1));
+        }
         for (int round = 0; round < 30; round++) { // in partial-view mode, the first renewal dials
             readEverywhere(random);
             run.cluster.advance(Duration.ofMillis(50));
@@ -128,9 +131,6 @@ final class HibernateWorkload extends ReadLeaseWorkload {
                     "every row is cached again",
                     IntStream.range(0, ROWS).allMatch(id -> caches.get(reader).get(id) != null),
                     () -> reader + " at " + now(),
-                    unless(
-                            "a member was lost within its locks' time",
-                            () -> timeline.hasLostMemberSince(now() - 45_000)),
                     unless("it had lost all others", () -> plan.members() == 1 && timeline.hasLostMemberSince(0)));
         }
     }

@@ -51,6 +51,7 @@ final class LeaseWorkload extends Workload {
     private final Map<String, Term> latest = new HashMap<>();
     private final Map<String, List<Claim>> claims = new HashMap<>();
     private final Map<String, Claim> firstCallers = new HashMap<>();
+    private final Map<String, Integer> unanswered = new HashMap<>();
     private final NavigableMap<Instant, Term> ran = new TreeMap<>();
     private final Set<Instant> reported = new HashSet<>();
     private long lastRunAt;
@@ -150,7 +151,9 @@ final class LeaseWorkload extends Workload {
 
     private Mono<Boolean> once(Instance caller, String name) {
         long began = now();
+        unanswered.merge(name, 1, Integer::sum);
         return leases(caller).once(name, ONCE).doOnNext(isFirst -> {
+            int others = unanswered.merge(name, -1, Integer::sum);
             Claim first = isFirst ? firstCallers.put(name, new Claim(caller, began, now(), true)) : null;
             if (first != null) {
                 audit.check(
@@ -167,7 +170,7 @@ final class LeaseWorkload extends Workload {
                         "a name has one first caller",
                         isFirst || firstCallers.containsKey(name),
                         () -> name + " was refused to " + caller + " at " + now(),
-                        unlessStruckClaimant(name, began));
+                        unless("another call has no result", () -> others > 0));
             }
         });
     }
@@ -252,7 +255,6 @@ final class LeaseWorkload extends Workload {
                                 Stream.of(
                                         timeline.unlessUnhealthy(since),
                                         run.voters.unlessMinoritySince(since),
-                                        unlessAllAwaitsVictim(since),
                                         run.clocks.unlessSetForwardSince(since)),
                                 Stream.of(others))
                         .toArray(Waiver[]::new));
@@ -270,8 +272,7 @@ final class LeaseWorkload extends Workload {
             audit.check(
                     "all know the one leader",
                     !known.isEmpty() && known.equals(leaders),
-                    () -> instance + " knows " + known + " of " + leaders,
-                    run.voters.unlessMinority());
+                    () -> instance + " knows " + known + " of " + leaders);
         }
         audit.check(
                 "a schedule runs",
