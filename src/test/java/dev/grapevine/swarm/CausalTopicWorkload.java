@@ -38,8 +38,6 @@ final class CausalTopicWorkload extends MessageWorkload {
         /** When the first of each publisher's late messages arrived, after the patience with it had ended. */
         final Map<Instance, Long> givenUpUntil = new HashMap<>();
 
-        final Map<Instance, Long> firstHeardAt = new HashMap<>();
-
         Reader(Inbox inbox, SimulationRandom random) {
             this.inbox = inbox;
             this.random = random;
@@ -87,7 +85,6 @@ final class CausalTopicWorkload extends MessageWorkload {
         missing.andNot(reader.causes);
         missing.stream().forEach(cause -> reader.overtakers.put(cause, new Receipt(message, now())));
         reader.causes.or(missing);
-        reader.firstHeardAt.putIfAbsent(message.publisher(), now());
         // Less than one reply per message on average, so that each conversation ends.
         if (!message.publisher().equals(inbox.instance)
                 && inbox.instance.makesCalls
@@ -114,12 +111,13 @@ final class CausalTopicWorkload extends MessageWorkload {
                 upTo("its publisher was declared dead", () -> separations(
                                 publisher, subscriber, message.at(), effect.at())
                         .anyMatch(outage -> outage.mayCauseRemovalBy(effect.at()))),
-                upTo("it predates the subscriber's readiness", () -> message.at() < subscriber.readyAt),
                 upTo(
-                        "the two had yet to meet",
-                        () -> effect.at() <= reader.firstHeardAt.getOrDefault(publisher, now())
-                                && message.cutOffSince(subscriber, effect.at(), timeline)
-                                        <= Math.max(publisher.readyAt, subscriber.readyAt)));
+                        "it predates the subscriber's readiness",
+                        // A publisher lists all dependencies for each new peer, but only for those that it links to.
+                        () -> (run.hasPartialViews() ? message : effect.message()).at() < subscriber.readyAt),
+                upTo(
+                        "its publisher left before the two had met",
+                        () -> publisher.leftAt <= effect.at() && !run.contacts.haveMet(subscriber, publisher)));
     }
 
     private BitSet missingCauses(Inbox inbox, Publication message) {

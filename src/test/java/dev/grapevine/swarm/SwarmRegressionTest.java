@@ -296,6 +296,11 @@ class SwarmRegressionTest {
                 .fault(PARTITION, 98064, 24155, HOLDER, 0));
     }
 
+    @Test
+    void aReplyDoesNotOvertakeTheMessageOfAMemberThatHasJustJoined() {
+        verify(plan(26L, 5, Feature.CAUSAL_TOPICS, Feature.BUSY).fault(Fault.Kind.SCALE_OUT, 8000, 1996, FINISHER, 3));
+    }
+
     private static void verify(Plan plan) {
         assertThat(new SwarmRun(plan).execute().audit.violations).isEmpty();
     }

@@ -236,7 +236,7 @@ public final class Limits {
     /** The maximum depth to which a chain of blocked dependencies is followed. */
     public static final int CAUSE_LINKS = 16;
 
-    /** How long to wait, in partial-view mode, for a dependency on an unknown publisher, which may just have joined. */
+    /** How long to wait for a dependency on an unknown publisher, which may just have joined. */
     public static final long UNKNOWN_PUBLISHER_NANOS = 5_000_000_000L;
 
     /** The memory overhead of a buffered dependency: the object, its origin and its list entry. */

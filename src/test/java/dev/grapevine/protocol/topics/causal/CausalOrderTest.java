@@ -198,10 +198,34 @@ class CausalOrderTest {
     }
 
     @Test
-    void aPublisherOfWhomNobodyHereHeardAndWhoIsNotPresentIsNotWaitedFor() {
-        node.absent(ANN);
+    void anUnknownPublisherThatIsOlderThanThisMemberIsNotAwaited() {
+        CausalOrder order = new CausalOrder(
+                new Origin(SELF.id(), ANN.epoch() + 1_000),
+                new Topology(new Neighbours(), new FakeCluster()),
+                inboundOfNobody(DisseminationSettings.DEFAULT),
+                DisseminationSettings.DEFAULT);
+        List<Effect> effects = new ArrayList<>();
 
-        assertThat(receive(BEN, 1, sealed("m1", upTo(ANN, 2)))).containsExactly(deliver(BEN, 1, 1));
+        order.watch(0, effects::add).add(new Effect.Deliver(CHAT, BEN, 1, List.of(sealed("m1", upTo(ANN, 2)))));
+
+        assertThat(effects).containsExactly(deliver(BEN, 1, 1));
+    }
+
+    @Test
+    void aReplyWaitsForANewPublisherThatThisMemberHasYetToMeet() {
+        assertThat(receive(BEN, 1, sealed("m1", upTo(DAN, 1)))).isEmpty();
+        node.present(DAN);
+        node.linkUp(DAN);
+
+        assertThat(receive(DAN, 1, sealed("m1"))).containsExactly(deliver(DAN, 1, 1), deliver(BEN, 1, 1));
+    }
+
+    @Test
+    void aNewPublisherThatNeverAppearsDelaysAReplyByFiveSeconds() {
+        receive(BEN, 1, sealed("m1", upTo(DAN, 1)));
+
+        assertThat(node.after(Duration.ofMillis(4_999))).doesNotContain(deliver(BEN, 1, 1));
+        assertThat(node.after(Duration.ofMillis(1))).contains(deliver(BEN, 1, 1));
     }
 
     @Test
