@@ -237,14 +237,7 @@ final class SessionWorkload extends ReadLeaseWorkload {
                     if (logout != null) {
                         expect("a logout holds", !isListed, reader, began, logout);
                     } else if (!visit.isEnding) {
-                        audit.check(
-                                "a user's sessions are found",
-                                isListed,
-                                () -> reader + " from " + began + " to " + now() + " missed " + visit.login,
-                                Audit.unless(
-                                        "the index lags behind a login that has just arrived",
-                                        () -> !visit.login.isHeldBy(reader, began)
-                                                || reader.leftAt <= visit.login.at + PROMPT));
+                        expect("a user's sessions are found", isListed, reader, began, visit.login);
                     }
                 });
         callRead(reader, "a session's request", search);

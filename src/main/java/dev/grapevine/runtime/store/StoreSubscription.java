@@ -84,6 +84,8 @@ final class StoreSubscription extends StoreWatcher<Change> {
     /** Whether {@link Change#END_OF_SNAPSHOT} is still to be emitted. */
     private boolean marksEnd;
 
+    private @Nullable WatchBarrier barrier;
+
     private @Nullable Scan scan;
 
     /** The last key that the current scan has visited. */
@@ -117,6 +119,10 @@ final class StoreSubscription extends StoreWatcher<Change> {
     /** Makes this subscription emit {@link Change#END_OF_SNAPSHOT} after the existing entries. */
     StoreSubscription markingEnd() {
         marksEnd = true;
+        barrier = actual().currentContext().getOrDefault(WatchBarrier.class, null);
+        if (barrier != null) {
+            barrier.attach(this);
+        }
         return this;
     }
 
@@ -203,13 +209,22 @@ final class StoreSubscription extends StoreWatcher<Change> {
 
     @Override
     protected long emit(long max) {
+        int waiters = barrier == null ? 0 : barrier.waiters(); // one that comes later may need a later change
         Change change = prefetched == null ? poll() : prefetched;
         prefetched = null;
-        if (change == null) {
-            return 0;
+        if (change != null) {
+            next(change);
+            return 1;
         }
-        next(change);
-        return 1;
+        if (barrier != null && waiters > 0) {
+            barrier.take(waiters).forEach(waiter -> runApart(waiter::success));
+        }
+        return 0;
+    }
+
+    /** Returns whether the subscriber has returned from handling the last change. */
+    synchronized boolean isCaughtUp() {
+        return !isInitialScan && pending.isEmpty() && diffBase == null && scan == null && !isDraining();
     }
 
     private @Nullable Change poll() {

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.support;
 
 import dev.grapevine.topic.Topic;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import org.jspecify.annotations.Nullable;
@@ -152,6 +153,15 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
     public final void wakeHere() {
         if (WORK.getAndIncrement(this) == 0) {
             run();
+        }
+    }
+
+    /** Runs a task on the delivery scheduler outside the drain, which it would otherwise hold up. */
+    protected final void runApart(Runnable task) {
+        try {
+            delivery.schedule(task);
+        } catch (RejectedExecutionException stopped) {
+            task.run();
         }
     }
 

@@ -14,6 +14,7 @@ import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.StateFullException;
 import dev.grapevine.replicated.UnreadableEntryException;
 import dev.grapevine.runtime.store.LeasedReader;
+import dev.grapevine.runtime.store.WatchBarrier;
 import dev.grapevine.spring.session.SessionEvents.Event;
 import dev.grapevine.spring.support.HealthDetails;
 import java.time.Duration;
@@ -32,7 +33,6 @@ import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 import reactor.util.context.Context;
 
@@ -94,7 +94,7 @@ final class SessionStore implements HealthDetails {
     private final ClusterSession.Context context;
     private final LongSupplier clock;
     private final long maxBytes;
-    private volatile Sinks.Empty<Void> indexed = Sinks.empty();
+    private volatile WatchBarrier indexed = new WatchBarrier();
     private volatile @Nullable SessionTracker tracker;
 
     /**
@@ -148,17 +148,16 @@ final class SessionStore implements HealthDetails {
     }
 
     private void watch(Disposable expiryTimer) {
-        Sinks.Empty<Void> snapshot = Sinks.empty();
-        indexed = snapshot;
+        WatchBarrier barrier = new WatchBarrier();
+        indexed = barrier;
         index.clear();
         local.watch()
-                .doFinally(end -> snapshot.tryEmitEmpty())
+                .contextWrite(Context.of(WatchBarrier.class, barrier))
+                .doFinally(end -> barrier.close())
                 .doFinally(end -> expiryTimer.dispose())
                 .subscribe(event -> {
                     if (event instanceof MapEvent.Changed<String, SessionFamily> changed) {
                         onChange(changed.change());
-                    } else {
-                        snapshot.tryEmitEmpty();
                     }
                 });
     }
@@ -246,7 +245,7 @@ final class SessionStore implements HealthDetails {
             return Mono.just(Map.of());
         }
         return orUnavailable(catchUp()
-                .then(Mono.defer(() -> indexed.asMono()))
+                .then(Mono.defer(() -> indexed.await()))
                 .thenMany(Flux.defer(() -> Flux.fromIterable(index.keysOf(principal))))
                 .mapNotNull(local::get)
                 .flatMapIterable(SessionFamily::sessions)

@@ -33,6 +33,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
+import reactor.util.context.Context;
 
 class StoreViewTest {
 
@@ -122,6 +123,46 @@ class StoreViewTest {
     }
 
     private final Core core = new Core();
+
+    @Test
+    void aBarrierOpensOnceTheWatcherHasHandledTheEarlierChanges() {
+        List<Runnable> tasks = new ArrayList<>();
+        List<String> events = new ArrayList<>();
+        WatchBarrier barrier = new WatchBarrier();
+        Runnable deliver = () -> {
+            while (!tasks.isEmpty()) {
+                tasks.remove(0).run();
+            }
+        };
+        core.put("old");
+        core.show();
+        barrier.await().subscribe(null, null, () -> events.add("first"));
+        core.view()
+                .snapshotThenChanges(false, Schedulers.fromExecutor(tasks::add))
+                .filter(change -> change.value() != null)
+                .contextWrite(Context.of(WatchBarrier.class, barrier))
+                .subscribe(change -> events.add(change.key().utf8()));
+        deliver.run();
+        barrier.await().subscribe(null, null, () -> events.add("idle"));
+        core.fill(2, () -> core.put("transferred"));
+        core.put("written");
+        core.show();
+        barrier.await().subscribe(null, null, () -> events.add("second"));
+        deliver.run();
+
+        assertThat(events).containsExactly("old", "first", "idle", "transferred", "written", "second");
+    }
+
+    @Test
+    void aClosedBarrierEndsCurrentAndFutureWaits() {
+        WatchBarrier barrier = new WatchBarrier();
+
+        StepVerifier.create(barrier.await())
+                .then(barrier::close)
+                .expectComplete()
+                .verify(Duration.ofSeconds(5));
+        StepVerifier.create(barrier.await()).expectComplete().verify(Duration.ofSeconds(5));
+    }
 
     private Flux<String> told() {
         return core.view().changes(INLINE).map(StoreViewTest::tell);
