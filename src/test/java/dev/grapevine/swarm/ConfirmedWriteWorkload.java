@@ -71,15 +71,7 @@ final class ConfirmedWriteWorkload extends Workload {
                     history.set(index, history.get(index).withEnd(now()));
                     readElsewhere(key, random);
                 }),
-                run.voters.unlessMinority(),
-                Audit.unless(
-                        "a leaving member's write met another",
-                        () -> writer.leftAt <= now()
-                                && history.stream()
-                                                .filter(other -> other.end()
-                                                        >= history.get(index).start())
-                                                .count()
-                                        > 1));
+                run.voters.unlessMinority());
     }
 
     private void readElsewhere(int key, SimulationRandom random) {

@@ -92,9 +92,8 @@ abstract class MessageWorkload extends Workload {
     final void accept(Publication message) {
         accepted.set(message.number());
         List<Inbox> owed = inboxes.stream()
-                .filter(inbox -> matches(inbox, message)
-                        && Math.max(inbox.since, inbox.instance.readyAt) < message.at()
-                        && inbox.instance.startedAt < message.publisher().leftAt)
+                .filter(inbox ->
+                        matches(inbox, message) && Math.max(inbox.since, inbox.instance.readyAt) < message.at())
                 .toList();
         owed.forEach(inbox -> inbox.awaited.add(message));
         long began = now();
