@@ -21,6 +21,9 @@ final class BacklogDetector {
     private final Predicate<Origin> isSlow;
     private final Map<Origin, Delivery> deliveries = new HashMap<>();
 
+    /** When a slow link last delivered, until a pause shows that the backlog has ended. */
+    private @Nullable Long backlogAt;
+
     private record Delivery(long at, boolean wasSlow) {}
 
     BacklogDetector(AntiEntropySettings settings, Predicate<Origin> isSlow) {
@@ -34,7 +37,20 @@ final class BacklogDetector {
 
     /** Records a part of an answer. */
     void received(Origin peer, Time now) {
+        forgetEndedBacklog(now);
         deliveries.put(peer, new Delivery(now.nanos(), isSlow(peer)));
+        if (isSlow(peer)) {
+            backlogAt = now.nanos();
+        }
+    }
+
+    /** A peer that was slow during an earlier fault must be able to replace the one that is slow now. */
+    private void forgetEndedBacklog(Time now) {
+        if (backlogAt != null
+                && now.nanos() - backlogAt >= settings.transferTimeout().toNanos()) {
+            backlogAt = null;
+            deliveries.replaceAll((peer, last) -> new Delivery(last.at, false));
+        }
     }
 
     /** Returns whether an answer that is awaited since the given time may still be queued. */
@@ -48,6 +64,7 @@ final class BacklogDetector {
 
     /** Returns whether to ask a peer instead of a slow one. If this member's own link is thin, every idle peer seems fast. */
     boolean givesWay(@Nullable Origin current, Origin peer, Time now) {
+        forgetEndedBacklog(now);
         Delivery last = deliveries.get(peer);
         return current != null
                 && isSlow(current)
