@@ -127,7 +127,7 @@ final class CoreScheduler {
     }
 
     private long untilStores(Time now) {
-        return Math.min(cores.storeCoordinator.untilTick(now), cores.rumors.untilTick(cores.overlay.isPartial(), now));
+        return Math.min(cores.storeCoordinator.untilTick(now), cores.spreader.untilTick(now));
     }
 
     void tick(Time now) {
@@ -149,7 +149,7 @@ final class CoreScheduler {
         if (isFullRound || stores.untilTick(now) <= 0) {
             stores.touch();
             cores.storeCoordinator.tick(now);
-            cores.rumors.tick(cores.overlay.isPartial(), now, out);
+            cores.spreader.tick(now, out);
             cores.readiness.tick(now, out);
             cores.quorum.tick(now, out);
         }

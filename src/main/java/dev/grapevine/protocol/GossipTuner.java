@@ -15,18 +15,18 @@ final class GossipTuner {
 
     private final TuningCore tuning;
     private final SwimCore swim;
-    private final StoreRumors rumors;
+    private final WriteSpreader spreader;
     private final DisseminationCore topics;
     private @Nullable Tuning pace;
 
-    GossipTuner(NodeSettings settings, SwimCore swim, StoreRumors rumors, DisseminationCore topics, Time now) {
+    GossipTuner(NodeSettings settings, SwimCore swim, WriteSpreader spreader, DisseminationCore topics, Time now) {
         this.tuning = new TuningCore(
                 settings.tuning(),
                 RumorCore.configuredPace(settings.rumors()),
                 DisseminationCore.configuredPace(settings.dissemination()),
                 now);
         this.swim = swim;
-        this.rumors = rumors;
+        this.spreader = spreader;
         this.topics = topics;
     }
 
@@ -47,7 +47,7 @@ final class GossipTuner {
         if (tuned != pace) {
             pace = tuned;
             swim.pace(tuned.membership());
-            rumors.pace(tuned.writes());
+            spreader.pace(tuned.writes());
             topics.pace(tuned.topics());
         }
     }

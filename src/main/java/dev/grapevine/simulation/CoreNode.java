@@ -162,7 +162,7 @@ final class CoreNode extends SimulatedMember implements Acceptor {
         if (replaced != null) {
             context().network().post(host().thread(), REPLACED_GRACE, replaced.end()::close);
         }
-        step(new Input.LinkUp(end.remote().member(), dialled));
+        step(new Input.LinkUp(end.remote().member(), dialled, end.remote().version()));
         end.listen(link);
         return true;
     }

@@ -42,6 +42,9 @@ final class AntiEntropyWire {
         ValueWire.writeName(out, frame.store());
         if (frame instanceof Operations operations) {
             writeOperations(out, operations.operations());
+            if (operations.sequence() != 0) {
+                out.writeVarint(operations.sequence(), "sequence");
+            }
         } else if (frame instanceof StoreDigest digest) {
             writeDigest(out, digest);
         } else if (frame instanceof StoreSummary summary) {
@@ -129,7 +132,7 @@ final class AntiEntropyWire {
         for (int i = 0; i < operations.length; i++) {
             operations[i] = readOperation(in);
         }
-        return new Operations(store, ValueWire.listOf(operations));
+        return new Operations(store, ValueWire.listOf(operations), in.remaining() > 0 ? in.readVarint("sequence") : 0);
     }
 
     static Operation readOperation(WireReader in) {

@@ -5,6 +5,7 @@ import dev.grapevine.protocol.frame.EpidemicFrame.Answer;
 import dev.grapevine.protocol.frame.EpidemicFrame.Name;
 import dev.grapevine.protocol.frame.EpidemicFrame.Offer;
 import dev.grapevine.protocol.frame.EpidemicFrame.Rumor;
+import dev.grapevine.protocol.frame.EpidemicFrame.TreeUpdate;
 import dev.grapevine.protocol.frame.EpidemicFrame.Verdict;
 import dev.grapevine.protocol.frame.EpidemicFrame.Verdicts;
 import java.util.List;
@@ -17,6 +18,8 @@ final class EpidemicWire {
 
     /** A block with a one-character name, a dot, a flag and a count. */
     private static final int MIN_VERDICT_BYTES = 3 + 2 + ValueWire.MIN_DOT_BYTES + 1 + 1;
+
+    private static final List<TreeUpdate.Kind> KINDS = List.of(TreeUpdate.Kind.values());
 
     private EpidemicWire() {}
 
@@ -37,7 +40,26 @@ final class EpidemicWire {
             int body = out.open(FrameType.VERDICTS);
             writeVerdicts(out, verdicts.verdicts());
             out.close(body);
+        } else if (frame instanceof TreeUpdate update) {
+            int body = out.open(FrameType.TREE_UPDATE);
+            out.writeByte(KINDS.indexOf(update.kind()));
+            out.writeCount(update.positions().size(), TreeUpdate.MAX_POSITIONS, "positions");
+            for (TreeUpdate.Position position : update.positions()) {
+                ValueWire.writeOrigin(out, position.writer());
+                out.writeVarint(position.sequence(), "sequence");
+            }
+            out.close(body);
         }
+    }
+
+    static TreeUpdate readTreeUpdate(WireReader in) {
+        TreeUpdate.Kind kind = KINDS.get(in.readInt(KINDS.size() - 1, "kind"));
+        TreeUpdate.Position[] positions =
+                new TreeUpdate.Position[in.readCount(TreeUpdate.MAX_POSITIONS, ValueWire.MIN_DOT_BYTES, "positions")];
+        for (int i = 0; i < positions.length; i++) {
+            positions[i] = new TreeUpdate.Position(in.readOrigin(), in.readVarint("sequence"));
+        }
+        return new TreeUpdate(kind, ValueWire.listOf(positions));
     }
 
     static Offer readOffer(WireReader in) {

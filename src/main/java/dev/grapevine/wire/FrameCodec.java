@@ -217,6 +217,7 @@ public final class FrameCodec {
             case FrameType.OFFER -> EpidemicWire.readOffer(in);
             case FrameType.ANSWER -> EpidemicWire.readAnswer(in);
             case FrameType.VERDICTS -> EpidemicWire.readVerdicts(in);
+            case FrameType.TREE_UPDATE -> EpidemicWire.readTreeUpdate(in);
             case FrameType.CALL_SEGMENT -> CallWire.read(in);
             default -> null;
         };

@@ -64,6 +64,7 @@ final class FrameType {
     static final int OFFER = 0x40;
     static final int ANSWER = 0x41;
     static final int VERDICTS = 0x42;
+    static final int TREE_UPDATE = 0x43;
 
     static final int CALL_SEGMENT = 0x50;
 

@@ -65,6 +65,7 @@ import dev.grapevine.protocol.frame.EpidemicFrame.Answer;
 import dev.grapevine.protocol.frame.EpidemicFrame.Name;
 import dev.grapevine.protocol.frame.EpidemicFrame.Offer;
 import dev.grapevine.protocol.frame.EpidemicFrame.Rumor;
+import dev.grapevine.protocol.frame.EpidemicFrame.TreeUpdate;
 import dev.grapevine.protocol.frame.EpidemicFrame.Verdict;
 import dev.grapevine.protocol.frame.EpidemicFrame.Verdicts;
 import dev.grapevine.protocol.frame.Frame;
@@ -326,6 +327,12 @@ class GoldenFramesTest {
                 new Verdicts(List.of(VERDICT, new Verdict(new Name("Bücher", new Dot(B, 1)), true, 0))))) {
             frames.put(fileNameOf(frame), List.of(frame));
         }
+        frames.put(
+                "tree-update",
+                Stream.of(TreeUpdate.Kind.values())
+                        .<Frame>map(kind -> new TreeUpdate(kind, List.of(new TreeUpdate.Position(A, 300))))
+                        .toList());
+        frames.put("operations-with-sequence", List.of(new Operations("flags", List.of(TOLD.operation()), 300)));
         frames.put("relayed-with-version", List.of(new Relayed(A, List.of(B), Lane.CONTROL, StreamDigest.LAST, 2)));
         frames.put(
                 "stream-digest-with-uptime",

@@ -117,7 +117,7 @@ final class RandomFrames {
                 () -> new Relayed(origin(), List.of(), Lane.DATA, new CallSegment(1, 2, 0, 3, List.of()), 7, 1),
                 () -> new Relayed(
                         origin(), listOf(this::origin), Lane.values()[random.nextInt(4)], publications(), 2, 60_000),
-                () -> new AntiEntropyFrame.Operations(name(), listOf(this::operation)),
+                () -> new AntiEntropyFrame.Operations(name(), listOf(this::operation), number()),
                 () -> new AntiEntropyFrame.StoreDigest(name(), context(), random.nextBoolean(), random.nextLong()),
                 () -> new AntiEntropyFrame.StoreSummary(name(), random.nextLong(), random.nextLong()),
                 () -> new StoreList(
@@ -162,6 +162,9 @@ final class RandomFrames {
                 () -> new EpidemicFrame.Offer(listOf(this::told), random.nextBoolean(), random.nextBoolean()),
                 () -> new EpidemicFrame.Answer(listOf(this::told), listOf(this::verdict), random.nextBoolean()),
                 () -> new EpidemicFrame.Verdicts(listOf(this::verdict)),
+                () -> new EpidemicFrame.TreeUpdate(
+                        EpidemicFrame.TreeUpdate.Kind.values()[random.nextInt(3)],
+                        listOf(() -> new EpidemicFrame.TreeUpdate.Position(origin(), number()))),
                 () -> new CallSegment(number(), number(), number(), number(), listOf(this::callMessage)));
     }
 

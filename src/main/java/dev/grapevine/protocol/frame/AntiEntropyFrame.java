@@ -82,11 +82,17 @@ public sealed interface AntiEntropyFrame extends Frame
      * @param store the store name
      * @param operations at most {@value #MAX_ENTRIES} operations, in ascending order per origin; none
      *     to mark the end of an answer
+     * @param sequence the number of the batch among its writer's, if it travels along a broadcast tree; otherwise 0
      */
-    record Operations(String store, List<Operation> operations) implements AntiEntropyFrame {
+    record Operations(String store, List<Operation> operations, long sequence) implements AntiEntropyFrame {
+        /** Creates a delta that its receiver does not forward along a tree. */
+        public Operations(String store, List<Operation> operations) {
+            this(store, operations, 0);
+        }
+
         @Override
         public int size() {
-            int size = 16 + SizeBounds.text(store);
+            int size = (sequence == 0 ? 16 : 25) + SizeBounds.text(store);
             for (Operation operation : operations) {
                 size += operation.size();
             }

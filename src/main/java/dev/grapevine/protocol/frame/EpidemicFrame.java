@@ -1,12 +1,14 @@
 package dev.grapevine.protocol.frame;
 
 import dev.grapevine.clock.Dot;
+import dev.grapevine.membership.Origin;
 import java.util.List;
 
 /**
  * The frames of one rumor-mongering exchange (Demers et al. 1987, section 1.4): an offer, an optional answer, and
  * optional feedback on the rumors received. The rumors are store operations. Each frame states which response it
- * expects, so members with different strategies interoperate.
+ * expects, so members with different strategies interoperate. {@link TreeUpdate} maintains the trees that replace rumors
+ * by default.
  *
  * @hidden
  */
@@ -95,6 +97,41 @@ public sealed interface EpidemicFrame extends Frame {
                 size += sizeOf(verdict);
             }
             return size;
+        }
+    }
+
+    /**
+     * Changes the sender's link in the broadcast trees of some writers.
+     *
+     * @param kind the change
+     * @param positions the sender's position in each tree, at most {@value #MAX_POSITIONS}
+     */
+    record TreeUpdate(Kind kind, List<Position> positions) implements EpidemicFrame {
+
+        /** The maximum number of positions per frame. */
+        public static final int MAX_POSITIONS = 1024;
+
+        /** The changes, in the order of their codes on the wire. */
+        public enum Kind {
+            /** The sender has the batches up to the position. */
+            ANNOUNCE,
+            /** The sender asks for the batches after the position, and for all later ones. */
+            GRAFT,
+            /** The sender is neither parent nor child of the receiver, and asks for another announcement. */
+            DETACH
+        }
+
+        /**
+         * A position in a writer's batches.
+         *
+         * @param writer the root of the tree
+         * @param sequence the number of a batch, or 0 before the first
+         */
+        public record Position(Origin writer, long sequence) {}
+
+        @Override
+        public int size() {
+            return 16 + 34 * positions.size();
         }
     }
 

@@ -13,6 +13,9 @@ public final class ProtocolVersion {
     public static final int CURRENT = 8;
     public static final int OLDEST = 7;
 
+    /** The first version that forwards writes along broadcast trees. */
+    public static final int WRITE_TREES = 8;
+
     /** The first release that speaks {@link #OLDEST}, through which earlier ones must be upgraded. */
     public static final String OLDEST_RELEASE = "0.5.0";
 

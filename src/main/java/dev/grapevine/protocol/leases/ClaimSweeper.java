@@ -50,7 +50,7 @@ final class ClaimSweeper {
     }
 
     private void sweep() {
-        if (agenda.partialViewSize > 0 && agenda.confirmations() == confirmations) {
+        if (agenda.contentionDelay != null && agenda.confirmations() == confirmations) {
             finish(); // it is left to a member that has the links
             return;
         }

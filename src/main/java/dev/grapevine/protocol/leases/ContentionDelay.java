@@ -1,5 +1,7 @@
 package dev.grapevine.protocol.leases;
 
+import dev.grapevine.protocol.rumor.Strategy;
+
 /**
  * Staggers the members that want the same lease in partial-view mode, where each claim dials a quorum. Their number
  * doubles with each interval, so the first claim spreads before more than a few follow it, however many want the lease
@@ -7,8 +9,10 @@ package dev.grapevine.protocol.leases;
  */
 public final class ContentionDelay {
 
-    /** About the time in which a claim reaches all members. */
-    public static final long INTERVAL_NANOS = 500_000_000L;
+    /** About the time in which a claim reaches all members along a tree, and as a rumor. */
+    private static final long TREE_NANOS = 100_000_000L;
+
+    private static final long RUMOR_NANOS = 500_000_000L;
 
     private ContentionDelay() {}
 
@@ -17,9 +21,11 @@ public final class ContentionDelay {
      *
      * @param owner see {@link ClaimKey#owner}
      * @param members the size of the cluster in partial-view mode, and otherwise 0
+     * @param strategy how claims spread
      */
-    public static long of(String owner, int members) {
+    public static long of(String owner, int members, Strategy strategy) {
+        long interval = strategy.equals(Strategy.TREES) ? TREE_NANOS : RUMOR_NANOS;
         double rank = Integer.toUnsignedLong(owner.hashCode() * 0x9e3779b9) / 0x1p32 * members;
-        return (long) (INTERVAL_NANOS * StrictMath.log1p(rank) / StrictMath.log(2));
+        return (long) (interval * StrictMath.log1p(rank) / StrictMath.log(2));
     }
 }

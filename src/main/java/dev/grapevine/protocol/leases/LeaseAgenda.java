@@ -3,6 +3,7 @@ package dev.grapevine.protocol.leases;
 import dev.grapevine.protocol.leases.LeaseCore.Outcome;
 import dev.grapevine.protocol.leases.LeaseTerms.Quorum;
 import dev.grapevine.protocol.step.Time;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -74,8 +75,8 @@ final class LeaseAgenda {
 
     Time now;
 
-    /** The size of the cluster in partial-view mode, where a confirmation dials its quorum; otherwise 0. */
-    int partialViewSize;
+    /** This member's {@link ContentionDelay} in partial-view mode, where a confirmation dials its quorum. */
+    @Nullable Duration contentionDelay;
 
     private long lastTimer;
     private long lastConfirmation;

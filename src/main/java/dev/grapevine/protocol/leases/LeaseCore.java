@@ -3,6 +3,7 @@ package dev.grapevine.protocol.leases;
 import dev.grapevine.protocol.leases.LeaseTerms.Quorum;
 import dev.grapevine.protocol.leases.Rivals.Entry;
 import dev.grapevine.protocol.step.Time;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -89,9 +90,9 @@ public final class LeaseCore {
         affected.forEach(LeaseContender::advance);
     }
 
-    /** Sets the size of the cluster in partial-view mode, or 0 in a full mesh. */
-    public void setPartialViewSize(int members) {
-        agenda.partialViewSize = members;
+    /** Sets this member's {@link ContentionDelay} in partial-view mode, or null in a full mesh. */
+    public void setContentionDelay(@Nullable Duration delay) {
+        agenda.contentionDelay = delay;
     }
 
     /** Queues a request, which must be released even if it is refused. */

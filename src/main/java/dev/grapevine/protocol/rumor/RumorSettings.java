@@ -5,9 +5,10 @@ import static dev.grapevine.internal.Arguments.check;
 import java.time.Duration;
 
 /**
- * Limits and timing of the gossip that spreads writes as rumors.
+ * Limits and timing of the gossip that spreads writes in partial-view mode.
  *
- * @param strategy how rumors spread and when they stop; default {@link Strategy#RUMOR_MONGERING}
+ * @param strategy how rumors spread and when they stop; default {@link Strategy#TREES}, which uses only
+ *     {@code interval} and {@code maxBytes} unless members of 0.8.0 run
  * @param fanout number of peers that each member contacts per round; default 1. From 1 to 16
  * @param interval duration of a round; default 100 ms
  * @param restInterval how often a member without active rumors polls others, if its strategy pulls; default 500 ms.
@@ -34,7 +35,7 @@ public record RumorSettings(
      */
     @Deprecated(since = "0.4.0")
     public static final RumorSettings DEFAULT = new RumorSettings(
-            Strategy.RUMOR_MONGERING, 1, Duration.ofMillis(100), Duration.ofMillis(500), 4_096, 4L << 20, 65_536);
+            Strategy.TREES, 1, Duration.ofMillis(100), Duration.ofMillis(500), 4_096, 4L << 20, 65_536);
 
     /** The overhead accounted for each rumor in addition to its payload, in bytes. */
     public static final int OVERHEAD_BYTES = 128;

@@ -44,13 +44,22 @@ public record Strategy(Direction direction, StopRule stop, Judgement judgement, 
             rumorMongering(Direction.PUSH_PULL, new Counter(3), Judgement.FEEDBACK, true);
 
     /**
+     * Pushes each write once, along a broadcast tree, instead of spreading it in rounds. This is the default. Members of
+     * 0.8.0 get the writes by {@link #RUMOR_MONGERING}.
+     *
+     * @since 0.9.0
+     */
+    public static final Strategy TREES = new Strategy(Direction.PUSH, new Age(0), Judgement.FEEDBACK, false);
+
+    /**
      * Validates the combination.
      *
      * @throws IllegalArgumentException if a simple epidemic uses feedback, or minimisation is enabled without
      *     push-pull, a counter and feedback
      */
     public Strategy {
-        if (stop instanceof Age && judgement == Judgement.FEEDBACK) {
+        boolean isTrees = direction == Direction.PUSH && stop.equals(new Age(0));
+        if (stop instanceof Age && judgement == Judgement.FEEDBACK && !isTrees) {
             throw new IllegalArgumentException(
                     "judgement must be BLIND with the stop rule " + stop + ", but was FEEDBACK");
         }
@@ -88,28 +97,30 @@ public record Strategy(Direction direction, StopRule stop, Judgement judgement, 
     /**
      * Returns the predefined strategy with the given name.
      *
-     * @param name {@code push}, {@code pull}, {@code push-pull} or {@code rumor-mongering}
-     * @return {@link #PUSH}, {@link #PULL}, {@link #PUSH_PULL} or {@link #RUMOR_MONGERING}
+     * @param name {@code trees}, {@code push}, {@code pull}, {@code push-pull} or {@code rumor-mongering}
+     * @return {@link #TREES}, {@link #PUSH}, {@link #PULL}, {@link #PUSH_PULL} or {@link #RUMOR_MONGERING}
      * @throws IllegalArgumentException if the name is unknown
      */
     public static Strategy named(String name) {
-        for (Strategy strategy : List.of(PUSH, PULL, PUSH_PULL, RUMOR_MONGERING)) {
+        for (Strategy strategy : List.of(TREES, PUSH, PULL, PUSH_PULL, RUMOR_MONGERING)) {
             if (strategy.name().equals(name)) {
                 return strategy;
             }
         }
         throw new IllegalArgumentException(
-                "strategy must be push, pull, push-pull or rumor-mongering, but was '" + name + "'");
+                "strategy must be trees, push, pull, push-pull or rumor-mongering, but was '" + name + "'");
     }
 
     /**
      * Returns the name of this kind of strategy.
      *
-     * @return {@code push}, {@code pull}, {@code push-pull} or {@code rumor-mongering}
+     * @return {@code trees}, {@code push}, {@code pull}, {@code push-pull} or {@code rumor-mongering}
      */
     public String name() {
         if (!(stop instanceof Age)) {
             return "rumor-mongering";
+        } else if (equals(TREES)) {
+            return "trees";
         }
         return switch (direction) {
             case PUSH -> "push";

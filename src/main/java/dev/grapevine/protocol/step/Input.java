@@ -9,6 +9,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.Frame;
+import dev.grapevine.protocol.frame.ProtocolVersion;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntConsumer;
@@ -55,8 +56,14 @@ public sealed interface Input {
      * @param peer the peer as it described itself in the handshake
      * @param dialled the address of the {@link Effect.Dial} that opened the link, which may differ from the peer's
      *     advertised address; null if the peer opened it
+     * @param version the newest protocol version that the peer speaks
      */
-    record LinkUp(Member peer, @Nullable Address dialled) implements OfLink {}
+    record LinkUp(Member peer, @Nullable Address dialled, int version) implements OfLink {
+        /** Creates the input for a peer of this release. */
+        public LinkUp(Member peer, @Nullable Address dialled) {
+            this(peer, dialled, ProtocolVersion.CURRENT);
+        }
+    }
 
     /** The link to a peer is closed. */
     record LinkDown(Origin peer, LinkLoss cause) implements OfLink {}

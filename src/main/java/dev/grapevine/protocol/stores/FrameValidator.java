@@ -40,7 +40,7 @@ public final class FrameValidator {
     private FrameValidator() {}
 
     /** Returns why a frame of operations is invalid, or null if it is valid. */
-    static @Nullable String problem(Operations frame) {
+    public static @Nullable String problem(Operations frame) {
         if (frame.operations().size() > AntiEntropyFrame.MAX_ENTRIES) {
             return "operation count out of range: " + frame.operations().size();
         }

@@ -6,7 +6,7 @@ package dev.grapevine.protocol.tuning;
  *
  * @param adaptive whether fanout, intervals and batch size adapt to loss, round-trip time and cluster size; default
  *     true. If false, the configured values apply, but the budgets are still enforced
- * @param bytesPerSecond the gossip budget of this node, half for membership rumors and half for store writes; default
+ * @param bytesPerSecond the gossip budget of this node, half for membership rumors and half for rumors of writes; default
  *     0, which is unlimited. Urgent rumors are always sent, and delay later rounds. Probes, piggybacked rumors, topics
  *     and anti-entropy are not counted. At the minimum of 1 KiB, the start of hundreds of members takes minutes to
  *     propagate

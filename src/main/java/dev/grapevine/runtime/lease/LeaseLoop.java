@@ -192,7 +192,7 @@ final class LeaseLoop {
 
     /** Synchronized with {@link #otherHolder}. */
     private synchronized List<LeaseEffect> step(List<LeaseEffect.Write> changes, Time now) {
-        core.setPartialViewSize(node.partialViewSize());
+        core.setContentionDelay(node.contentionDelay());
         core.begin(changes, now);
         while (!results.isEmpty()) {
             results.remove().run();

@@ -10,6 +10,7 @@ import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.ReplicatedMap;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -41,8 +42,8 @@ public interface LeaseNode {
 
     List<Member> members();
 
-    /** Returns the number of members in partial-view mode, and 0 in a full mesh. */
-    int partialViewSize();
+    /** Returns how long this member lets others claim a lease first in partial-view mode, and null in a full mesh. */
+    @Nullable Duration contentionDelay();
 
     /** Returns whether there are more members than this one may link to. */
     boolean exceedsMaxLinks();

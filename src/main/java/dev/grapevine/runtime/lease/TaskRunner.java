@@ -11,8 +11,6 @@ import dev.grapevine.lease.ScheduledRun;
 import dev.grapevine.lease.ScheduledRun.Status;
 import dev.grapevine.lease.TaskOptions;
 import dev.grapevine.membership.Member;
-import dev.grapevine.protocol.leases.ClaimKey;
-import dev.grapevine.protocol.leases.ContentionDelay;
 import dev.grapevine.replicated.Replicas;
 import java.time.Duration;
 import java.time.Instant;
@@ -146,19 +144,18 @@ final class TaskRunner {
 
     /** In partial-view mode the task stays with one member, on time. The others step in only if it fails or is late. */
     private Duration contentionDelay(@Nullable TaskRecord last) {
-        int members = node.partialViewSize();
+        Duration turn = node.contentionDelay();
         String failed = failedOn(last);
         boolean keepsFailing = failed != null && failed.equals(failingRunner);
         failingRunner = null;
-        if (members == 0 || keepsFailing || (last != null && last.token() == heldToken)) {
+        if (turn == null || keepsFailing || (last != null && last.token() == heldToken)) {
             return Duration.ZERO;
         }
         boolean hasRunner = last != null
                 && failed == null
                 && (last.member().isEmpty()
                         || node.members().stream().map(Member::name).anyMatch(last.member()::equals));
-        Duration delay = (hasRunner ? HEAD_START : Duration.ZERO)
-                .plusNanos(ContentionDelay.of(ClaimKey.ownerOf(node.self().origin()), members));
+        Duration delay = (hasRunner ? HEAD_START : Duration.ZERO).plus(turn);
         Duration limit = plan.options().maxLateness().orElse(SCALED_LATENESS);
         return limit.compareTo(SCALED_LATENESS) < 0
                 ? delay.multipliedBy(limit.toMillis()).dividedBy(SCALED_LATENESS.toMillis())

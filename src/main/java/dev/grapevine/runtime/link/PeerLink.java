@@ -61,7 +61,7 @@ final class PeerLink {
     }
 
     Input linkUp(@Nullable Address dialled) {
-        return new Input.LinkUp(link.remote().member(), dialled);
+        return new Input.LinkUp(link.remote().member(), dialled, link.remote().version());
     }
 
     Outbox outbox(Lane lane) {

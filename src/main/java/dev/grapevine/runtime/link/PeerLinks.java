@@ -284,8 +284,8 @@ public final class PeerLinks implements AdmissionController.Room {
     }
 
     /**
-     * Returns whether the frame carries a local write, for which a caller is waiting. Repairs use the bulk lane, and
-     * rumors have their own frame types.
+     * Returns whether the frame carries a local write, for which a caller is waiting, or a small forwarded one. Repairs
+     * use the bulk lane, and rumors have their own frame types.
      */
     private static boolean isOwnWrite(Lane lane, Frame frame) {
         return lane == Lane.DATA && frame instanceof AntiEntropyFrame.Operations;

@@ -5,6 +5,8 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.leases.ClaimKey;
+import dev.grapevine.protocol.leases.ContentionDelay;
 import dev.grapevine.protocol.leases.LeaseCore;
 import dev.grapevine.protocol.leases.LeaseEffect;
 import dev.grapevine.protocol.step.Input;
@@ -82,8 +84,14 @@ public record LeaseNodeAdapter(
     }
 
     @Override
-    public int partialViewSize() {
-        return node.views().isPartial() ? members().size() : 0;
+    public @Nullable Duration contentionDelay() {
+        if (!node.views().isPartial()) {
+            return null;
+        }
+        return Duration.ofNanos(ContentionDelay.of(
+                ClaimKey.ownerOf(self().origin()),
+                members().size(),
+                node.config().settings().rumors().strategy()));
     }
 
     @Override

@@ -42,6 +42,6 @@ public final class WriteCorruptor {
                                 operation.dot(), operation.stamp(), operation.key(), other, operation.superseded()));
             }
         }
-        return new Operations(frame.store(), operations);
+        return new Operations(frame.store(), operations, frame.sequence());
     }
 }

@@ -15,13 +15,14 @@ class StrategyTest {
 
     @Test
     void eachNameIsThatOfItsStrategy() {
+        assertThat(Strategy.named("trees")).isSameAs(Strategy.TREES);
         assertThat(Strategy.named("push")).isSameAs(Strategy.PUSH);
         assertThat(Strategy.named("pull")).isSameAs(Strategy.PULL);
         assertThat(Strategy.named("push-pull")).isSameAs(Strategy.PUSH_PULL);
         assertThat(Strategy.named("rumor-mongering")).isSameAs(Strategy.RUMOR_MONGERING);
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Strategy.named("gossip"))
-                .withMessage("strategy must be push, pull, push-pull or rumor-mongering, but was 'gossip'");
+                .withMessage("strategy must be trees, push, pull, push-pull or rumor-mongering, but was 'gossip'");
     }
 
     @Test
