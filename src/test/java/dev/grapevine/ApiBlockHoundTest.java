@@ -408,7 +408,10 @@ class ApiBlockHoundTest {
                 emits(Map.of(), key -> map.startingWith("none")),
                 emits(key -> map.changes()),
                 emits(key -> map.changes("k")),
+                emits(key -> map.changesStartingWith("k")),
                 emits(key -> map.watch()),
+                emits(key -> map.watchKey("k")),
+                emits(key -> map.watchStartingWith("k")),
                 emits(key -> map.snapshotThenChanges()),
                 key -> map.put(key, "v").then(map.remove(key)));
     }

@@ -94,5 +94,9 @@ class MapWatchTest {
 
         assertThat(old.watch().take(2).map(MapWatchTest::describe).collectList().block(PATIENCE))
                 .containsExactly("a=1", "end of snapshot");
+        assertThat(old.watchKey("a").map(MapWatchTest::describe).blockFirst(PATIENCE))
+                .isEqualTo("a=1");
+        assertThat(old.watchKey("b").map(MapWatchTest::describe).blockFirst(PATIENCE))
+                .isEqualTo("end of snapshot");
     }
 }

@@ -408,12 +408,45 @@ public interface ReplicatedMap<K, V> extends Replicated {
     }
 
     /**
-     * Emits the current value of one key, if any, and then each of its changes.
+     * Emits the current value of one key, if any, and then each of its changes. Writes of other keys do not wake the
+     * subscriber.
      *
      * @param key the key
      * @return a stream that behaves like {@link #changes()}
      */
     default Flux<MapChange<K, V>> changes(K key) {
         return changes().filter(change -> change.key().equals(key));
+    }
+
+    /**
+     * Emits the entries whose keys start with a prefix, and then each change of such a key. Writes of other keys do not
+     * wake the subscriber.
+     *
+     * @param prefix the prefix, matched as by {@link #startingWith}
+     * @return a stream that behaves like {@link #changes()}
+     */
+    default Flux<MapChange<K, V>> changesStartingWith(K prefix) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support changesStartingWith");
+    }
+
+    /**
+     * Emits like {@link #changes(Object)}, and marks the end of the snapshot, which shows whether the key is absent.
+     *
+     * @param key the key
+     * @return a stream that behaves like {@link #watch()}
+     */
+    default Flux<MapEvent<K, V>> watchKey(K key) {
+        return watch().filter(event -> !(event instanceof MapEvent.Changed<K, V> changed)
+                || changed.change().key().equals(key));
+    }
+
+    /**
+     * Emits like {@link #changesStartingWith}, and marks the end of the existing entries.
+     *
+     * @param prefix the prefix, matched as by {@link #startingWith}
+     * @return a stream that behaves like {@link #watch()}
+     */
+    default Flux<MapEvent<K, V>> watchStartingWith(K prefix) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support watchStartingWith");
     }
 }

@@ -181,7 +181,7 @@ public final class KeyedCountersView<K> extends TypedView implements KeyedCounte
     @Override
     public Flux<Long> changes(K key) {
         Bytes prefix = prefix(key);
-        return map.versions()
+        return map.versions(KeyRange.prefix(prefix))
                 .map(entries -> read(entries, prefix, map.wallMillis()).value())
                 .distinctUntilChanged();
     }

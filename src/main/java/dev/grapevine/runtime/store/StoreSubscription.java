@@ -62,10 +62,9 @@ final class StoreSubscription extends StoreWatcher<Change> {
     }
 
     private final Consumer<StoreWatcher<?>> unregister;
-    private final @Nullable Bytes keyFilter;
     private final boolean includeSiblings;
 
-    /** The store's entries as of the last step reported to this subscription. */
+    /** The watched entries as of the last step reported to this subscription. */
     private SortedTree<Siblings> entries;
 
     /** The keys that changed individually, each with the write that was last delivered, or null if there is none. */
@@ -97,22 +96,19 @@ final class StoreSubscription extends StoreWatcher<Change> {
     /**
      * Creates a subscription that starts with the existing entries.
      *
-     * @param entries the store's current entries
-     * @param keyFilter the only key to emit, or null for all keys
+     * @param entries the current entries of the watched range
      * @param includeSiblings whether to emit a change that affects only the losing concurrent writes
      * @param unregister called when the subscription ends
      */
     StoreSubscription(
             SortedTree<Siblings> entries,
-            @Nullable Bytes keyFilter,
             boolean includeSiblings,
             CoreSubscriber<? super Change> actual,
             Scheduler delivery,
             Consumer<StoreWatcher<?>> unregister) {
         super(actual, delivery);
-        this.keyFilter = keyFilter;
         this.includeSiblings = includeSiblings;
-        this.entries = filter(entries);
+        this.entries = entries;
         this.unregister = unregister;
     }
 
@@ -126,30 +122,23 @@ final class StoreSubscription extends StoreWatcher<Change> {
         return this;
     }
 
-    /** Restricts a version to the key that the subscriber asked for, if any. */
-    private SortedTree<Siblings> filter(SortedTree<Siblings> version) {
-        return keyFilter == null ? version : SortedTree.<Siblings>empty().with(keyFilter, version.get(keyFilter));
-    }
-
     @Override
     synchronized void changed(SortedTree<Siblings> current, List<Effect> changes) {
         for (int i = 0; i < changes.size(); i++) {
             Effect change = changes.get(i);
             if (change instanceof Effect.StoreChanged batch) {
                 for (Effect.StoreChanged.Change single : batch.changes()) {
-                    if (keyFilter == null || keyFilter.equals(single.key())) {
-                        changed(single.key(), single.value() == null ? single.writer() : null);
-                    }
+                    changed(single.key(), single.value() == null ? single.writer() : null);
                 }
             } else if (change instanceof Effect.StateMerged filled) {
                 syncSource = filled.from();
                 boolean isAllAhead = isInitialScan && cursor == null;
                 if (diffBase == null && !isAllAhead) {
-                    diffBase = filter(filled.before());
+                    diffBase = filled.before();
                 }
             }
         }
-        entries = filter(current);
+        entries = current;
         for (int i = 0; i < changes.size(); i++) {
             if (changes.get(i) instanceof Effect.StoreChanged batch) {
                 for (Effect.StoreChanged.Change single : batch.changes()) {

@@ -16,9 +16,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
@@ -54,7 +52,7 @@ public final class StoreView {
     /** The node's views that have entries or subscribers. This view adds and removes itself. */
     private final Set<StoreView> retained;
 
-    private final List<StoreWatcher<?>> subscribers = new CopyOnWriteArrayList<>();
+    private final WatcherIndex subscribers = new WatcherIndex();
     private @Nullable MapView<?, ?> map;
     private boolean isTypeConflictReported;
     private @Nullable MergedEntries merger;
@@ -209,6 +207,7 @@ public final class StoreView {
      * @param toWake collects the subscriptions, which emit the changes once the caller wakes them
      */
     void changed(SortedTree<Siblings> current, List<Effect> changes, Consumer<? super DrainSubscription<?>> toWake) {
+        List<StoreWatcher<?>> notified;
         synchronized (this) { // a concurrent subscriber must not miss a change after its initial version
             boolean wasMerged = isMerged;
             stored = current;
@@ -216,13 +215,14 @@ public final class StoreView {
             List<Effect> effects = wasMerged || isMerged
                     ? List.of(asStateTransfer(changes.get(changes.size() - 1), visible))
                     : changes;
+            SortedTree<Siblings> before = entries;
             lookups.beforeChange(effects);
             entries = visible;
             lookups.afterChange();
-            subscribers.forEach(subscriber -> subscriber.changed(visible, effects));
+            notified = subscribers.changed(before, visible, effects);
             updateRetention();
         }
-        subscribers.forEach(toWake);
+        notified.forEach(toWake);
     }
 
     /**
@@ -253,35 +253,48 @@ public final class StoreView {
     /**
      * Emits the existing entries, then each change, see {@link StoreSubscription}.
      *
-     * @param keyFilter the only key to emit, or null for all keys
      * @param includeSiblings whether to emit a change that affects only the losing concurrent writes
      */
-    Flux<Change> changes(@Nullable Bytes keyFilter, boolean includeSiblings, Scheduler delivery) {
-        return watch(actual ->
-                new StoreSubscription(entries, keyFilter, includeSiblings, actual, delivery, this::unregister));
+    Flux<Change> changes(KeyRange range, boolean includeSiblings, Scheduler delivery) {
+        return watch(
+                range,
+                (initial, actual, unregister) ->
+                        new StoreSubscription(initial, includeSiblings, actual, delivery, unregister));
     }
 
     /** Emits the existing entries, {@link Change#END_OF_SNAPSHOT}, and then each change. */
-    Flux<Change> snapshotThenChanges(boolean includeSiblings, Scheduler delivery) {
-        return watch(actual ->
-                new StoreSubscription(entries, null, includeSiblings, actual, delivery, this::unregister).markingEnd());
+    Flux<Change> snapshotThenChanges(KeyRange range, boolean includeSiblings, Scheduler delivery) {
+        return watch(range, (initial, actual, unregister) -> new StoreSubscription(
+                        initial, includeSiblings, actual, delivery, unregister)
+                .markingEnd());
     }
 
     /** Emits the existing entries, then each change of a winning value. */
     public Flux<Change> changes(Scheduler delivery) {
-        return changes(null, false, delivery);
+        return changes(KeyRange.ALL, false, delivery);
     }
 
     /** Emits the current version of the store, then the latest version after each change. */
     public Flux<SortedTree<Siblings>> versions(Scheduler delivery) {
-        return watch(actual -> new VersionSubscription(entries, actual, delivery, this::unregister));
+        return versions(KeyRange.ALL, delivery);
     }
 
-    private <T> Flux<T> watch(Function<CoreSubscriber<? super T>, StoreWatcher<T>> watcher) {
+    /** Emits the current entries of a range, then the latest ones after each change of the range. */
+    Flux<SortedTree<Siblings>> versions(KeyRange range, Scheduler delivery) {
+        return watch(
+                range, (initial, actual, unregister) -> new VersionSubscription(initial, actual, delivery, unregister));
+    }
+
+    private interface WatcherFactory<T> {
+        StoreWatcher<T> create(
+                SortedTree<Siblings> initial, CoreSubscriber<? super T> actual, Consumer<StoreWatcher<?>> unregister);
+    }
+
+    private <T> Flux<T> watch(KeyRange range, WatcherFactory<T> factory) {
         return new Flux<>() {
             @Override
             public void subscribe(CoreSubscriber<? super T> actual) {
-                StoreWatcher<T> subscription = register(() -> watcher.apply(actual));
+                StoreWatcher<T> subscription = register(range, factory, actual);
                 if (completed) {
                     subscription.complete();
                 }
@@ -290,21 +303,22 @@ public final class StoreView {
         };
     }
 
-    private synchronized <T> StoreWatcher<T> register(Supplier<StoreWatcher<T>> watcher) {
-        StoreWatcher<T> subscription = watcher.get();
-        subscribers.add(subscription);
+    private synchronized <T> StoreWatcher<T> register(
+            KeyRange range, WatcherFactory<T> factory, CoreSubscriber<? super T> actual) {
+        StoreWatcher<T> subscription = factory.create(range.slice(entries), actual, ended -> unregister(range, ended));
+        subscribers.add(range, subscription);
         updateRetention();
         return subscription;
     }
 
-    private void unregister(StoreWatcher<?> subscription) {
-        subscribers.remove(subscription);
+    private void unregister(KeyRange range, StoreWatcher<?> subscription) {
+        subscribers.remove(range, subscription);
         updateRetention();
     }
 
     /** Completes all current and future subscriptions. */
     void complete() {
         completed = true;
-        subscribers.forEach(DrainSubscription::complete);
+        subscribers.all().forEach(DrainSubscription::complete);
     }
 }

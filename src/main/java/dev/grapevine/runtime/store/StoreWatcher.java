@@ -8,7 +8,7 @@ import java.util.List;
 import reactor.core.CoreSubscriber;
 import reactor.core.scheduler.Scheduler;
 
-/** A subscription that is notified of each step that changes a store. */
+/** A subscription that is notified of each step that changes its range of a store, see {@link WatcherIndex}. */
 abstract class StoreWatcher<T> extends DrainSubscription<T> {
 
     StoreWatcher(CoreSubscriber<? super T> actual, Scheduler delivery) {
@@ -18,8 +18,8 @@ abstract class StoreWatcher<T> extends DrainSubscription<T> {
     /**
      * Records the changes of a step. Called on the event loop.
      *
-     * @param current the store's new visible entries
-     * @param changes the step's effects on this store
+     * @param current the range's new visible entries
+     * @param changes the step's effects on the range
      */
     abstract void changed(SortedTree<Siblings> current, List<Effect> changes);
 }

@@ -87,6 +87,11 @@ final class RestartableMap<K, V> extends RestartableType<ReplicatedMap<K, V>> im
     }
 
     @Override
+    public Flux<MapChange<K, V>> changesStartingWith(K prefix) {
+        return type.stream(now -> now.changesStartingWith(prefix));
+    }
+
+    @Override
     public boolean containsKey(K key) {
         return type.get().containsKey(key);
     }
@@ -149,6 +154,16 @@ final class RestartableMap<K, V> extends RestartableType<ReplicatedMap<K, V>> im
     @Override
     public Flux<MapEvent<K, V>> watch() {
         return type.stream(ReplicatedMap::watch);
+    }
+
+    @Override
+    public Flux<MapEvent<K, V>> watchKey(K key) {
+        return type.stream(now -> now.watchKey(key));
+    }
+
+    @Override
+    public Flux<MapEvent<K, V>> watchStartingWith(K prefix) {
+        return type.stream(now -> now.watchStartingWith(prefix));
     }
 
     @Override

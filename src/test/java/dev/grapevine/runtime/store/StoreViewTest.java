@@ -40,9 +40,9 @@ class StoreViewTest {
     private static final Scheduler INLINE = Schedulers.immediate();
 
     /** Writes have values of their own, the number of the write. */
-    private static final class Core {
+    static final class Core {
 
-        private final StoreViews views = new StoreViews();
+        final StoreViews views = new StoreViews();
         private SortedTree<Siblings> entries = SortedTree.empty();
         private List<Effect.OfStore> step = new ArrayList<>();
         private long writes;
@@ -168,7 +168,7 @@ class StoreViewTest {
         return core.view().changes(INLINE).map(StoreViewTest::tell);
     }
 
-    private static String tell(Change change) {
+    static String tell(Change change) {
         return change.value() == null
                 ? "-" + change.key().utf8() + " by " + change.writer().id().high()
                 : change.key().utf8() + change.value().utf8();
@@ -319,7 +319,7 @@ class StoreViewTest {
     }
 
     /** Steps with changes of single keys and of many, back to writes that were shown before too. */
-    private static void randomStep(Core core, SplittableRandom random, Map<String, Siblings> earlier) {
+    static void randomStep(Core core, SplittableRandom random, Map<String, Siblings> earlier) {
         for (int i = random.nextInt(3); i >= 0; i--) {
             if (random.nextInt(4) == 0) {
                 core.fill(8, () -> {

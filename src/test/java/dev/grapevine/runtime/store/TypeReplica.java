@@ -20,9 +20,11 @@ import dev.grapevine.runtime.ingress.PendingWrite;
 import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.ingress.WriteIngress;
 import dev.grapevine.runtime.support.CommandQueue;
+import dev.grapevine.runtime.support.DrainSubscription;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -50,6 +52,8 @@ final class TypeReplica implements WriteIngress {
     long wallMillis;
 
     int maxEntryBytes = 256 << 10;
+
+    Consumer<DrainSubscription<?>> toWake = subscriber -> {};
 
     TypeReplica(int number) {
         this.self = new Origin(new MemberId(0, number), 1);
@@ -88,7 +92,7 @@ final class TypeReplica implements WriteIngress {
         Bytes shown = held == null ? null : held.winner().value();
         Effect change = new Effect.StoreChanged("x", operation.key, shown, operation.dot.origin());
         view.stage(map.entries());
-        view.changed(map.entries(), List.of(change), subscriber -> {});
+        view.changed(map.entries(), List.of(change), toWake);
         return true;
     }
 
