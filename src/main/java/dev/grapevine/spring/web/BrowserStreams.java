@@ -3,6 +3,7 @@ package dev.grapevine.spring.web;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.replicated.MapEvent;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.topic.Topic;
@@ -157,7 +158,39 @@ public final class BrowserStreams {
      * @return the stream, which any number of clients can share. A slow client receives only the latest value of a key
      */
     public <K, V> BrowserStream<MapEntry<K, V>> of(ReplicatedMap<K, V> map) {
-        return new BrowserStream<>(MapSource.of(map, host()), formatter, scheduler, null, 0);
+        return stream(Flux.defer(() -> map.watch()));
+    }
+
+    /**
+     * Returns the stream of one key of a map, like {@link #of(ReplicatedMap)}. Unlike with a filter, writes of other
+     * keys cost its clients no work. Call this per request.
+     *
+     * @param map the map
+     * @param key the key. It is the client's access control, so check one that comes from the request
+     * @param <K> the key type
+     * @param <V> the value type
+     * @return the stream, whose snapshot is empty if the key is absent
+     */
+    public <K, V> BrowserStream<MapEntry<K, V>> ofKey(ReplicatedMap<K, V> map, K key) {
+        return stream(map.watchKey(key));
+    }
+
+    /**
+     * Returns the stream of the keys of a map that start with a prefix, like {@link #ofKey}.
+     *
+     * @param map the map
+     * @param prefix the prefix, matched as by {@link ReplicatedMap#startingWith}. End it with a separator that the
+     *     part before it cannot contain: {@code "ann"} also selects {@code "anna/cart"}
+     * @param <K> the key type
+     * @param <V> the value type
+     * @return the stream, whose entries have their whole keys
+     */
+    public <K, V> BrowserStream<MapEntry<K, V>> ofPrefix(ReplicatedMap<K, V> map, K prefix) {
+        return stream(map.watchStartingWith(prefix));
+    }
+
+    private <K, V> BrowserStream<MapEntry<K, V>> stream(Flux<MapEvent<K, V>> watch) {
+        return new BrowserStream<>(MapSource.of(watch, host()), formatter, scheduler, null, 0);
     }
 
     private SourceHost host() {

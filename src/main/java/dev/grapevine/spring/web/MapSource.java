@@ -1,7 +1,6 @@
 package dev.grapevine.spring.web;
 
 import dev.grapevine.replicated.MapEvent;
-import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.spring.web.StreamEvent.Kind;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -23,7 +22,7 @@ final class MapSource<K, V, T> implements BrowserStream.Source<T> {
     /** Removals within this time share one new snapshot. */
     private static final Duration SNAPSHOT_DELAY = Duration.ofSeconds(1);
 
-    private final ReplicatedMap<K, V> map;
+    private final Flux<MapEvent<K, V>> watch;
     private final SourceHost host;
 
     /** The filters and mappers. */
@@ -33,18 +32,18 @@ final class MapSource<K, V, T> implements BrowserStream.Source<T> {
     private final @Nullable Function<MapEntry<K, V>, T> convert;
 
     private MapSource(
-            ReplicatedMap<K, V> map,
+            Flux<MapEvent<K, V>> watch,
             SourceHost host,
             Function<MapEntry<K, V>, @Nullable T> select,
             @Nullable Function<MapEntry<K, V>, T> convert) {
-        this.map = map;
+        this.watch = watch;
         this.host = host;
         this.select = select;
         this.convert = convert;
     }
 
-    static <K, V> MapSource<K, V, MapEntry<K, V>> of(ReplicatedMap<K, V> map, SourceHost host) {
-        return new MapSource<>(map, host, entry -> entry, null);
+    static <K, V> MapSource<K, V, MapEntry<K, V>> of(Flux<MapEvent<K, V>> watch, SourceHost host) {
+        return new MapSource<>(watch, host, entry -> entry, null);
     }
 
     @Override
@@ -58,7 +57,7 @@ final class MapSource<K, V, T> implements BrowserStream.Source<T> {
             T selected = select.apply(entry);
             return selected == null ? null : next.apply(selected);
         };
-        return new MapSource<>(map, host, both, entry -> mapper.apply(removal(entry)));
+        return new MapSource<>(watch, host, both, entry -> mapper.apply(removal(entry)));
     }
 
     @SuppressWarnings("unchecked") // without a mapper, T is the entry
@@ -83,8 +82,7 @@ final class MapSource<K, V, T> implements BrowserStream.Source<T> {
         Sinks.Empty<Void> stopped = Sinks.empty();
         return Flux.defer(() -> {
                     Page<R> page = new Page<>(last);
-                    return map.watch()
-                            .doOnComplete(stopped::tryEmitEmpty)
+                    return watch.doOnComplete(stopped::tryEmitEmpty)
                             .takeUntilOther(page.outdated.asMono().then(Mono.delay(SNAPSHOT_DELAY, host.scheduler())))
                             .concatMapIterable(page::apply, 1)
                             .startWith(Mono.just(MapSource.<R>signal(Kind.SNAPSHOT)));

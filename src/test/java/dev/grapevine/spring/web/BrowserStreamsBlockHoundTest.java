@@ -31,7 +31,9 @@ class BrowserStreamsBlockHoundTest {
             MergedStream page = streams.merge(
                     streams.of(topic).named("all"),
                     streams.keyed(topic, text -> text).select("a").named("own"),
-                    streams.of(map).filter(entry -> true).named("flags"));
+                    streams.of(map).filter(entry -> true).named("flags"),
+                    streams.ofKey(map, "key").named("flag"),
+                    streams.ofPrefix(map, "k").named("part"));
             streams.start();
             String cursor = page.cursor().subscribeOn(threads).block(PATIENCE);
             Mono.when(topic.publish("a"), map.put("key", "value")).block(PATIENCE);
@@ -39,11 +41,11 @@ class BrowserStreamsBlockHoundTest {
             Flux<String> names = Flux.defer(() -> page.events(cursor))
                     .subscribeOn(threads)
                     .mapNotNull(ServerSentEvent::event)
-                    .filter(name -> name.matches("all|own|flags"))
-                    .take(3);
+                    .filter(name -> name.matches("all|own|flags|flag|part"))
+                    .take(5);
 
             assertThat(Flux.range(0, 20).flatMap(client -> names).count().block(PATIENCE))
-                    .isEqualTo(60);
+                    .isEqualTo(100);
             streams.stop();
         } finally {
             threads.dispose();
