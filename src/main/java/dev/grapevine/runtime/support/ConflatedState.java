@@ -1,9 +1,11 @@
 package dev.grapevine.runtime.support;
 
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Flux;
@@ -31,7 +33,10 @@ public final class ConflatedState<K extends Comparable<K>, S> {
     public record Change<K, S>(K key, S state, boolean removed) {}
 
     private final ConcurrentSkipListMap<K, S> states = new ConcurrentSkipListMap<>();
-    private final List<StateSubscription<K, S>> subscribers = new CopyOnWriteArrayList<>();
+
+    /** Copied to iterate rather than on write, because thousands of watchers of a map can wait for readiness. */
+    private final Set<StateSubscription<K, S>> subscribers = Collections.synchronizedSet(new LinkedHashSet<>());
+
     private volatile boolean completed;
 
     public @Nullable S get(K key) {
@@ -81,13 +86,13 @@ public final class ConflatedState<K extends Comparable<K>, S> {
     }
 
     private void changed(Change<K, S> change, boolean appeared) {
-        for (StateSubscription<K, S> subscriber : subscribers) {
+        for (StateSubscription<K, S> subscriber : List.copyOf(subscribers)) {
             subscriber.changed(change, appeared);
         }
     }
 
     private void wakeAll() {
-        for (StateSubscription<K, S> subscriber : subscribers) {
+        for (StateSubscription<K, S> subscriber : List.copyOf(subscribers)) {
             subscriber.wake();
         }
     }
@@ -103,7 +108,7 @@ public final class ConflatedState<K extends Comparable<K>, S> {
 
     public void complete() {
         completed = true;
-        subscribers.forEach(DrainSubscription::complete);
+        List.copyOf(subscribers).forEach(DrainSubscription::complete);
     }
 
     public Flux<Change<K, S>> changes(Scheduler delivery) {
