@@ -37,34 +37,34 @@ final class WatcherIndex {
         }
     }
 
-    private Map<Bytes, Group> keys = new LinkedHashMap<>();
+    private static final int SINGLE_KEYS = -1;
 
-    /** The watchers of the whole store have the empty prefix. */
-    private final NavigableMap<Bytes, Group> prefixes = new TreeMap<>();
+    /** A table for {@link #SINGLE_KEYS}, and one for each length of prefix. None is empty. */
+    private final NavigableMap<Integer, Map<Bytes, Group>> tables = new TreeMap<>();
+
+    private static int tableOf(KeyRange range) {
+        return range.isPrefix() ? range.start().length() : SINGLE_KEYS;
+    }
 
     synchronized void add(KeyRange range, StoreWatcher<?> watcher) {
-        groupsLike(range)
-                .computeIfAbsent(range.start(), start -> new Group(range))
+        Map<Bytes, Group> table = tables.computeIfAbsent(tableOf(range), unused -> new LinkedHashMap<>());
+        table.computeIfAbsent(range.start(), unused -> new Group(range))
                 .watchers
                 .add(watcher);
     }
 
     synchronized void remove(KeyRange range, StoreWatcher<?> watcher) {
-        Group group = groupsLike(range).get(range.start());
-        if (group != null && group.watchers.remove(watcher) && group.watchers.isEmpty()) {
-            groupsLike(range).remove(range.start());
-            if (keys.isEmpty()) {
-                keys = new LinkedHashMap<>(); // a hash table never shrinks
+        tables.computeIfPresent(tableOf(range), (unused, table) -> {
+            Group group = table.get(range.start());
+            if (group != null && group.watchers.remove(watcher) && group.watchers.isEmpty()) {
+                table.remove(range.start());
             }
-        }
-    }
-
-    private Map<Bytes, Group> groupsLike(KeyRange range) {
-        return range.isPrefix() ? prefixes : keys;
+            return table.isEmpty() ? null : table;
+        });
     }
 
     synchronized boolean isEmpty() {
-        return keys.isEmpty() && prefixes.isEmpty();
+        return tables.isEmpty();
     }
 
     synchronized List<StoreWatcher<?>> all() {
@@ -72,18 +72,18 @@ final class WatcherIndex {
     }
 
     private Stream<Group> groups() {
-        return Stream.concat(keys.values().stream(), prefixes.values().stream());
+        return tables.values().stream().flatMap(table -> table.values().stream());
     }
 
     /** Reports a step to the watchers that it concerns, and returns them. */
     synchronized List<StoreWatcher<?>> changed(
             SortedTree<Siblings> before, SortedTree<Siblings> after, List<Effect> effects) {
         List<StoreWatcher<?>> notified = new ArrayList<>();
-        Group whole = prefixes.get(Bytes.EMPTY);
+        Group whole = tables.getOrDefault(0, Map.of()).get(Bytes.EMPTY);
         if (whole != null) {
             report(whole, after, effects, notified);
         }
-        if (keys.size() + prefixes.size() > (whole == null ? 0 : 1)) {
+        if (tables.size() > (whole == null ? 0 : 1)) {
             route(before, after, effects)
                     .forEach((group, own) -> report(group, group.range.slice(after), own, notified));
         }
@@ -129,7 +129,8 @@ final class WatcherIndex {
      */
     private void forEachDiffering(SortedTree<Siblings> before, SortedTree<Siblings> after, Consumer<Group> visitor) {
         Iterator<TreeChange<Siblings>> differences = after.changesSince(before);
-        for (int left = keys.size() + prefixes.size(); left > 0 && differences.hasNext(); left--) {
+        int groups = tables.values().stream().mapToInt(Map::size).sum();
+        for (int i = 0; i < groups && differences.hasNext(); i++) {
             forEachContaining(differences.next().key(), visitor);
         }
         if (differences.hasNext()) {
@@ -138,24 +139,13 @@ final class WatcherIndex {
         }
     }
 
-    /**
-     * Visits the groups of a key and of its non-empty prefixes. Each lookup finds a prefix or shortens the part of the
-     * key that can still match, so the key's length bounds their number.
-     */
+    /** Visits the groups of a key and of its non-empty prefixes, with at most one lookup per byte of the key. */
     private void forEachContaining(Bytes key, Consumer<Group> visitor) {
-        Group exact = keys.get(key);
-        if (exact != null) {
-            visitor.accept(exact);
-        }
-        Map.Entry<Bytes, Group> candidate = prefixes.floorEntry(key);
-        while (candidate != null && candidate.getKey().length() > 0) {
-            Bytes prefix = candidate.getKey();
-            if (key.startsWith(prefix)) {
-                visitor.accept(candidate.getValue());
-                candidate = prefixes.lowerEntry(prefix);
-            } else {
-                candidate = prefixes.floorEntry(key.slice(0, key.asByteBuffer().mismatch(prefix.asByteBuffer())));
+        tables.headMap(key.length(), true).forEach((length, table) -> {
+            Group group = table.get(length == SINGLE_KEYS ? key : key.slice(0, length));
+            if (group != null && !group.range.isAll()) {
+                visitor.accept(group);
             }
-        }
+        });
     }
 }
