@@ -31,6 +31,8 @@ public final class HostedCluster implements MeasuredCluster {
     private final int maxPeers;
     private final List<Host> hosts = new ArrayList<>();
     private final List<Host> started = new ArrayList<>();
+    private String classPath = System.getProperty("java.class.path");
+    private long seedPort;
     private int members;
     private int messages;
     private int entries;
@@ -42,19 +44,23 @@ public final class HostedCluster implements MeasuredCluster {
 
     @Override
     public void start(int count, Duration pause) throws IOException, InterruptedException {
-        members = count;
-        long seedPort = 0;
         for (int i = 0; i < count; i++) {
             if (i % MEMBERS_PER_HOST == 0 || i >= count - 2) {
-                hosts.add(new Host(maxPeers));
+                hosts.add(new Host(maxPeers, classPath));
                 started.add(last());
             }
             long port = last().ask("start", seedPort);
             last().members++;
-            seedPort = i == 0 ? port : seedPort;
+            seedPort = seedPort == 0 ? port : seedPort;
             TimeUnit.NANOSECONDS.sleep(pause.toNanos());
         }
-        await(0, "members", count);
+        members += count;
+        await(0, "members", members);
+    }
+
+    /** Makes the members that start from now on run another build. */
+    void useClassPath(String other) {
+        classPath = other;
     }
 
     @Override
@@ -132,7 +138,7 @@ public final class HostedCluster implements MeasuredCluster {
         final Iterator<String> answers;
         int members;
 
-        Host(int maxPeers) throws IOException {
+        Host(int maxPeers, String classPath) throws IOException {
             process = new ProcessBuilder(
                             Path.of(System.getProperty("java.home"), "bin", "java")
                                     .toString(),
@@ -142,7 +148,7 @@ public final class HostedCluster implements MeasuredCluster {
                             "-XX:+UseSerialGC",
                             "-XX:TieredStopAtLevel=1",
                             "-cp",
-                            System.getProperty("java.class.path"),
+                            classPath,
                             MemberHost.class.getName(),
                             Integer.toString(maxPeers))
                     .redirectError(ProcessBuilder.Redirect.INHERIT)

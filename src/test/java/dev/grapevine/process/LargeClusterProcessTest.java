@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -35,6 +36,20 @@ class LargeClusterProcessTest {
             assertThat(cluster.deaths())
                     .as("two deaths at each remaining member")
                     .isEqualTo(2 * 98);
+        }
+    }
+
+    @Test
+    @Timeout(value = 5, unit = TimeUnit.MINUTES)
+    void writesReachMembersOfBothReleasesInPartialViewMode() throws Exception {
+        try (HostedCluster cluster = new HostedCluster(8)) {
+            cluster.start(15, Duration.ofMillis(50));
+            cluster.useClassPath(RollingUpgradeProcessTest.releasedClassPath());
+            cluster.start(15, Duration.ofMillis(50));
+            cluster.useAll();
+
+            assertThat(cluster.write()).isLessThan(Duration.ofSeconds(10));
+            assertThat(cluster.deaths()).isZero();
         }
     }
 }

@@ -138,7 +138,7 @@ class StoreViewTest {
         core.show();
         barrier.await().subscribe(null, null, () -> events.add("first"));
         core.view()
-                .snapshotThenChanges(false, Schedulers.fromExecutor(tasks::add))
+                .snapshotThenChanges(KeyRange.ALL, false, Schedulers.fromExecutor(tasks::add))
                 .filter(change -> change.value() != null)
                 .contextWrite(Context.of(WatchBarrier.class, barrier))
                 .subscribe(change -> events.add(change.key().utf8()));

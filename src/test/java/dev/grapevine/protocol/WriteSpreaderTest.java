@@ -1,0 +1,146 @@
+package dev.grapevine.protocol;
+
+import static dev.grapevine.protocol.topics.Fixture.ANN;
+import static dev.grapevine.protocol.topics.Fixture.BEN;
+import static dev.grapevine.protocol.topics.Fixture.CLE;
+import static dev.grapevine.protocol.topics.Fixture.SELF;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.clock.Dot;
+import dev.grapevine.clock.HybridTimestamp;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.antientropy.AntiEntropySettings;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
+import dev.grapevine.protocol.frame.EpidemicFrame;
+import dev.grapevine.protocol.frame.EpidemicFrame.Offer;
+import dev.grapevine.protocol.frame.EpidemicFrame.Rumor;
+import dev.grapevine.protocol.frame.Operation;
+import dev.grapevine.protocol.frame.ProtocolVersion;
+import dev.grapevine.protocol.peer.FakeCluster;
+import dev.grapevine.protocol.rumor.RumorSettings;
+import dev.grapevine.protocol.rumor.Strategy;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.StoreStack;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Test;
+
+/** Ann writes, and Ben is this member's other neighbour. */
+@NullMarked
+class WriteSpreaderTest {
+
+    private static final Operation WRITE =
+            new Operation(new Dot(ANN, 1), new HybridTimestamp(1, 0), Bytes.utf8("key"), Bytes.utf8("1"), List.of());
+
+    private final FakeCluster cluster = new FakeCluster() {
+        @Override
+        public boolean isPartial() {
+            return true;
+        }
+    };
+    private final List<Effect> effects = new ArrayList<>();
+    private Time now = new Time(0, 1);
+    private final StoreStack stack =
+            new StoreStack(SELF, cluster, AntiEntropySettings.defaults(), new SplittableRandom(1), now);
+
+    private WriteSpreader spreader(Strategy strategy, int versionOfBen) {
+        RumorSettings settings = RumorSettings.defaults().withStrategy(strategy);
+        WriteSpreader spreader = new WriteSpreader(SELF, settings, stack.stores, cluster, new SplittableRandom(1), now);
+        stack.present(Set.of(SELF, ANN, BEN, CLE));
+        for (Origin peer : List.of(ANN, BEN)) {
+            cluster.link(peer);
+            spreader.linkUp(peer, peer.equals(BEN) ? versionOfBen : ProtocolVersion.CURRENT);
+            spreader.neighbourUp(peer);
+        }
+        return spreader;
+    }
+
+    private void receive(WriteSpreader spreader, Operation write, long sequence) {
+        Operations batch = new Operations("prices", List.of(write), sequence);
+        stack.receive(ANN, batch, now, effects::add);
+        spreader.received(ANN, batch, now, effects::add);
+    }
+
+    /** Returns the gossip that is sent to Ben until some seconds have passed. */
+    private List<EpidemicFrame> gossip(WriteSpreader spreader, int seconds) {
+        for (int round = 0; round < 10 * seconds; round++) {
+            now = new Time(now.nanos() + 100_000_000, now.wallMillis() + 100);
+            spreader.tick(now, effects::add);
+        }
+        List<EpidemicFrame> frames = new ArrayList<>();
+        for (Effect effect : effects) {
+            if (effect instanceof Effect.Send send
+                    && send.to().equals(BEN)
+                    && send.frame() instanceof EpidemicFrame frame) {
+                frames.add(frame);
+            }
+        }
+        effects.clear();
+        return frames;
+    }
+
+    private static boolean offersWrite(EpidemicFrame frame) {
+        return frame instanceof Offer offer
+                && offer.rumors().stream().anyMatch(rumor -> rumor.operation().equals(WRITE));
+    }
+
+    @Test
+    void aWriteOnATreeStartsNoRumorAndNoPulls() {
+        WriteSpreader spreader = spreader(Strategy.TREES, ProtocolVersion.CURRENT);
+        receive(spreader, WRITE, 1);
+
+        assertThat(gossip(spreader, 5)).isNotEmpty().hasOnlyElementsOfType(EpidemicFrame.TreeUpdate.class);
+        assertThat(spreader.untilTick(now)).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
+    void aPeerOfTheLastReleaseGetsTheWriteAsARumor() {
+        WriteSpreader spreader = spreader(Strategy.TREES, ProtocolVersion.OLDEST);
+        receive(spreader, WRITE, 1);
+
+        assertThat(gossip(spreader, 5)).hasOnlyElementsOfType(Offer.class).anyMatch(WriteSpreaderTest::offersWrite);
+    }
+
+    @Test
+    void aWriteWithoutANumberBecomesARumor() {
+        WriteSpreader spreader = spreader(Strategy.TREES, ProtocolVersion.CURRENT);
+        receive(spreader, WRITE, 0);
+
+        assertThat(gossip(spreader, 5)).anyMatch(WriteSpreaderTest::offersWrite);
+    }
+
+    @Test
+    void aMemberPullsForAMinuteAfterARumorHasBroughtAWrite() {
+        WriteSpreader spreader = spreader(Strategy.TREES, ProtocolVersion.CURRENT);
+        spreader.receive(ANN, new Offer(List.of(new Rumor("prices", WRITE, 0)), false, false), now, effects::add);
+        gossip(spreader, 50);
+
+        assertThat(gossip(spreader, 10)).contains(new Offer(List.of(), true, true));
+        assertThat(gossip(spreader, 10)).isEmpty();
+    }
+
+    @Test
+    void aConfiguredStrategyKeepsTheMembersOwnWritesOffTheTrees() {
+        Operations batch = new Operations("prices", List.of(WRITE));
+
+        assertThat(spreader(Strategy.RUMOR_MONGERING, ProtocolVersion.CURRENT).number(batch))
+                .isEqualTo(batch);
+        assertThat(spreader(Strategy.TREES, ProtocolVersion.CURRENT)
+                        .number(batch)
+                        .sequence())
+                .isEqualTo(1);
+    }
+
+    @Test
+    void anInvalidBatchIsNotForwarded() {
+        WriteSpreader spreader = spreader(Strategy.TREES, ProtocolVersion.CURRENT);
+        receive(spreader, new Operation(WRITE.dot(), WRITE.stamp(), WRITE.key(), null, List.of(WRITE.dot())), 1);
+
+        assertThat(gossip(spreader, 5)).isEmpty();
+    }
+}
