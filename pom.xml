@@ -954,7 +954,7 @@
           <execution>
             <!-- Vert.x's own suites, with Grapevine as their cluster manager. They mostly wait, so four JVMs run them. -->
             <id>vertx-suites</id>
-            <phase>${grapevine.ci.phase}</phase>
+            <phase>${grapevine.full.phase}</phase>
             <goals><goal>test</goal></goals>
             <configuration>
               <argLine>${test.jvm}</argLine>
