@@ -74,13 +74,6 @@ final class ActiveView {
         return RandomSelection.one(held, peer -> !these.contains(peer), random);
     }
 
-    /** Returns up to {@code count} random neighbours other than {@code except}. */
-    List<Origin> sample(int count, Origin except) {
-        List<Origin> others = all();
-        others.remove(except);
-        return RandomSelection.some(others, count, random);
-    }
-
     @Nullable Request request(Origin peer) {
         return requests.get(peer);
     }

@@ -179,6 +179,13 @@ final class PartialView {
         views.receive(link.origin(), frame, now, viewEffects(now, out));
     }
 
+    /** Handles a peer's request to keep a link for its calls. */
+    void kept(OpenLink link, long now, Effects out) {
+        link.keptAt = now;
+        link.usedAt = now;
+        views.kept(link.origin(), out);
+    }
+
     /** Records the removal of a member. The views are updated in {@link #settle}, once the batch is complete. */
     void gone(Origin member) {
         gone.add(member);
@@ -229,7 +236,7 @@ final class PartialView {
         return views.isSeeking(time + MIN_IDLE_NANOS);
     }
 
-    /** Runs the periodic work: shuffles, dials of lost members, and the release of unused links. */
+    /** Runs the periodic work: that of the views, dials of lost members, and the release of unused links. */
     void sweep(long now, Effects out) {
         for (OpenLink link : links.released()) {
             if (now - link.releasedAt >= CLOSE_NANOS) {

@@ -29,18 +29,8 @@ final class PassiveView {
 
     /** Adds a member, evicting a random one if the view is full. */
     void add(Origin member) {
-        add(member, new ArrayList<>());
-    }
-
-    /**
-     * Adds a member. If the view is full, evicts one of {@code expendable}, or a random one if none of those is left.
-     */
-    void add(Origin member, List<Origin> expendable) {
         if (member.equals(self) || active.holds(member) || members.contains(member)) {
             return;
-        }
-        while (members.size() >= capacity && !expendable.isEmpty()) {
-            members.remove(expendable.remove(expendable.size() - 1));
         }
         if (members.size() >= capacity) {
             members.remove(random.nextInt(members.size()));

@@ -13,17 +13,17 @@ import java.time.Duration;
  * gossip and failure detection. With fewer than about 10 neighbours, those are slower than with peers sampled from the
  * whole cluster.
  *
- * @param activeView the number of neighbours, which is a symmetric relation; default 10
+ * @param activeView the maximum number of neighbours, which is a symmetric relation; default 10. From 5 on, a node
+ *     that lacks only one waits to be asked
  * @param passiveView the number of members kept as replacements for neighbours; default 60
- * @param activeWalk the number of hops of a shuffle, and of a join before a node accepts the new member as a neighbour
- *     (ARWL); default 6. From 1 to 15
+ * @param activeWalk the number of hops of a join before a node accepts the new member as a neighbour (ARWL);
+ *     default 6. From 1 to 15
  * @param passiveWalk the number of remaining hops at which a join is added to a passive view (PRWL); default 3.
  *     From 1 to {@code activeWalk}
- * @param shuffleActive the maximum number of neighbours in a shuffle; default 3
- * @param shufflePassive the maximum number of passive members in a shuffle; default 4, which gives a sample of 8
- *     including the sender. The sample can have at most 64 members
- * @param shuffleInterval the interval at which a node shuffles its passive view and confirms its neighbours; default 30
- *     s, shortened by up to half by jitter. The paper specifies no interval
+ * @param shuffleActive unused, because the passive view is drawn from the member table; default 3
+ * @param shufflePassive unused as well; default 4. The sum of the two can be at most 63
+ * @param shuffleInterval the interval at which a node redraws its passive view from the member table; default 30 s,
+ *     shortened by up to half by jitter
  * @param renewInterval the interval at which a node asks a random present member to become a neighbour even if its view
  *     is full, evicting another; default 5 min, shortened by up to half by jitter. This addition to the paper
  *     reconnects closed components of the overlay, such as the two sides of a healed partition
@@ -114,7 +114,9 @@ public record ViewSettings(
      * @param shuffleActive the new {@link #shuffleActive()}
      * @param shufflePassive the new {@link #shufflePassive()}
      * @return the modified copy
+     * @deprecated has no effect, because the passive view is drawn from the member table
      */
+    @Deprecated(since = "0.9.0")
     public ViewSettings withShuffle(int shuffleActive, int shufflePassive) {
         return new ViewSettings(
                 activeView,

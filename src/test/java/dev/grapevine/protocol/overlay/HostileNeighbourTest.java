@@ -54,7 +54,7 @@ class HostileNeighbourTest {
     void aShuffleThatNamesMoreThanAnyoneMay() {
         List<Origin> many = Collections.nCopies(OverlayFrame.MAX_SAMPLE + 1, member(9));
         assertOnlyRejected(RejectReason.INVALID_RANGE, new Shuffle(List.of(member(1)), 0, many));
-        assertOnlyRejected(RejectReason.INVALID_RANGE, new ShuffleReply(List.of(), many));
+        assertOnlyRejected(RejectReason.FORGED_ORIGIN, new ShuffleReply(List.of(), many));
     }
 
     @Test
@@ -64,7 +64,7 @@ class HostileNeighbourTest {
         assertOnlyRejected(RejectReason.INVALID_RANGE, new Shuffle(List.of(member(1)), 16, List.of()));
         assertOnlyRejected(RejectReason.INVALID_RANGE, new Shuffle(List.of(member(1)), -1, List.of()));
         List<Origin> far = Collections.nCopies(OverlayFrame.MAX_STEPS, member(9));
-        assertOnlyRejected(RejectReason.INVALID_RANGE, new ShuffleReply(far, List.of()));
+        assertOnlyRejected(RejectReason.FORGED_ORIGIN, new ShuffleReply(far, List.of()));
     }
 
     @Test
@@ -90,11 +90,10 @@ class HostileNeighbourTest {
     }
 
     @Test
-    void membersThatNobodyHasHeardOfAreLeftOutAndCountedOnceAFrame() {
-        List<Effect> effects =
-                script.hears(1, new Shuffle(List.of(member(1)), 0, List.of(member(70), member(9), member(71))));
-        assertThat(rejected(effects, RejectReason.UNKNOWN_MEMBER)).isEqualTo(1);
-        assertThat(script.views.passive()).contains(member(9)).doesNotContain(member(70), member(71));
+    void theMembersThatAShuffleNamesNeverEnterThePassiveView() {
+        List<Origin> passive = script.views.passive();
+        script.hears(1, new Shuffle(List.of(member(1)), 0, List.of(member(70), member(9), member(71))));
+        assertThat(script.views.passive()).isEqualTo(passive);
     }
 
     @Test

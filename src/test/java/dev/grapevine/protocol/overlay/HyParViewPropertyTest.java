@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class HyParViewPropertyTest {
 
     private static final ViewSettings SMALL =
-            ViewSettings.DEFAULT.withViews(3, 6).withWalks(4, 2).withShuffle(2, 2);
+            ViewSettings.DEFAULT.withViews(3, 6).withWalks(4, 2);
 
     /** Neighbours by what the cores told, which has to be what they say when asked. */
     private static final class Told implements SimulatedOverlay.Listener {
@@ -89,6 +89,7 @@ class HyParViewPropertyTest {
             for (int i = 0; i < 4; i++) {
                 overlay.cycle();
             }
+            overlay.deliverAll();
             assertBounded(overlay, told, seed);
             OverlayShape shape = new OverlayShape(overlay);
             assertThat(shape.oneSided()).as("seed %d", seed).isZero();

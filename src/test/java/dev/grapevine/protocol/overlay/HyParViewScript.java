@@ -7,8 +7,8 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.OverlayFrame;
+import dev.grapevine.protocol.frame.OverlayFrame.ForwardJoin;
 import dev.grapevine.protocol.frame.OverlayFrame.Neighbour;
-import dev.grapevine.protocol.frame.OverlayFrame.Shuffle;
 import dev.grapevine.protocol.step.Effect;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,11 +20,8 @@ import java.util.stream.IntStream;
 /** Member 0 among others, with an active view of two and a passive view of four. */
 class HyParViewScript {
 
-    static final ViewSettings SMALL = ViewSettings.DEFAULT
-            .withViews(2, 4)
-            .withWalks(3, 1)
-            .withShuffle(1, 2)
-            .withRenewInterval(Duration.ofHours(1));
+    static final ViewSettings SMALL =
+            ViewSettings.DEFAULT.withViews(2, 4).withWalks(3, 1).withRenewInterval(Duration.ofHours(1));
 
     final List<Effect> effects = new ArrayList<>();
     final List<Address> dialled = new ArrayList<>();
@@ -143,9 +140,13 @@ class HyParViewScript {
         assertThat(entered(1)).isEqualTo(1);
         linkUp(1);
         hears(1, new Neighbour(false));
-        IntStream.rangeClosed(2, 9).forEach(present::add);
+        present.add(2);
         hears(2, new Neighbour(false));
-        hears(1, new Shuffle(List.of(member(1)), 0, List.of(member(5), member(6), member(7), member(8))));
+        for (int candidate = 5; candidate <= 8; candidate++) {
+            present.add(candidate);
+            hears(1, new ForwardJoin(member(candidate), SimulatedOverlay.address(candidate), SMALL.passiveWalk()));
+        }
+        IntStream.rangeClosed(3, 9).forEach(present::add);
         assertThat(run(1_000)).isEmpty();
         assertThat(dialled).isEmpty();
         assertThat(views.passive()).containsExactlyInAnyOrder(member(5), member(6), member(7), member(8));

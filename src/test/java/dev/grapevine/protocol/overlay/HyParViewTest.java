@@ -11,8 +11,8 @@ import dev.grapevine.protocol.frame.OverlayFrame.Neighbour;
 import dev.grapevine.protocol.frame.OverlayFrame.Shuffle;
 import dev.grapevine.protocol.frame.OverlayFrame.ShuffleReply;
 import dev.grapevine.protocol.step.Effect;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** The rules of the paper, one by one. */
@@ -174,7 +174,7 @@ class HyParViewTest extends HyParViewScript {
     }
 
     @Test
-    void whoRefusesIsNotAskedAgainBeforeTheNextShuffleButAllOthersAre() {
+    void whoRefusesIsNotAskedAgainBeforeTheNextRedrawButAllOthersAre() {
         withNeighbours();
         linkDown(2);
         int asked = 0;
@@ -189,7 +189,7 @@ class HyParViewTest extends HyParViewScript {
             run(50);
         }
         assertThat(asked)
-                .as("each of the passive view once, until the next shuffle")
+                .as("each of the passive view once, until it is redrawn")
                 .isEqualTo(4);
     }
 
@@ -229,78 +229,46 @@ class HyParViewTest extends HyParViewScript {
     }
 
     @Test
-    void aShuffleNamesItselfAndSomeOfBothViewsAndAllNeighboursHearThatTheyAreHeld() {
+    void thePassiveViewIsRedrawnFromTheMemberTableWithoutAFrame() {
         withNeighbours();
-        List<Effect> effects = run(30_000);
-        assertThat(effects).contains(says(1, new Neighbour(false)), says(2, new Neighbour(false)));
-        Shuffle shuffle = (Shuffle) effects.stream()
-                .filter(effect -> effect instanceof Effect.Send send && send.frame() instanceof Shuffle)
-                .map(effect -> ((Effect.Send) effect).frame())
-                .findFirst()
-                .orElseThrow();
-        assertThat(shuffle.path()).containsExactly(member(0));
-        assertThat(shuffle.steps()).isEqualTo(2);
-        assertThat(shuffle.sample()).hasSizeBetween(2, 4).startsWith(member(0)).doesNotHaveDuplicates();
+        present.removeIf(number -> number > 2);
+        IntStream.rangeClosed(20, 60).forEach(present::add);
+        assertThat(run(30_000)).isEmpty();
+        assertThat(views.passive()).hasSize(4).allMatch(member -> SimulatedOverlay.numberOf(member) >= 20);
     }
 
     @Test
-    void aShuffleIsSentOnToANeighbourThatItHasNotPassed() {
+    void aShuffleOfAnOlderMemberIsAnsweredAlongItsPathFromThePassiveView() {
         withNeighbours();
-        List<Origin> sample = List.of(member(8), member(7));
-        assertThat(hears(1, new Shuffle(List.of(member(8), member(1)), 2, sample)))
-                .containsExactly(says(2, new Shuffle(List.of(member(8), member(1), member(0)), 1, sample)));
-    }
-
-    @Test
-    void theEndOfAShuffleAnswersTheWayItCameAndTakesWhatWasNamed() {
-        withNeighbours();
-        List<Origin> before = views.passive();
-        List<Effect> effects =
-                hears(1, new Shuffle(List.of(member(8), member(1)), 0, List.of(member(8), member(1), member(0))));
-        assertThat(effects).hasSize(1);
+        List<Effect> effects = hears(1, new Shuffle(List.of(member(8), member(1)), 2, List.of(member(8), member(3))));
         ShuffleReply reply = (ShuffleReply) ((Effect.Send) effects.get(0)).frame();
+        assertThat(effects).containsExactly(says(1, reply));
         assertThat(reply.path()).containsExactly(member(8));
-        assertThat(before).containsAll(reply.sample());
-        assertThat(views.passive())
-                .as("neither a neighbour nor itself")
-                .contains(member(8))
-                .doesNotContain(member(1), member(0));
+        assertThat(reply.sample()).hasSize(2).isSubsetOf(views.passive());
     }
 
     @Test
-    void anAnswerIsPassedOnToWhoIsLastOnItsPathAndDroppedWithoutALink() {
-        withNeighbours();
-        List<Origin> sample = List.of(member(5));
-        assertThat(hears(2, new ShuffleReply(List.of(member(8), member(1)), sample)))
-                .containsExactly(says(1, new ShuffleReply(List.of(member(8)), sample)));
-        assertThat(hears(2, new ShuffleReply(List.of(member(8)), sample))).isEmpty();
+    void aShuffleIsAnsweredFromTheMemberTableBeforeTheFirstRedraw() {
+        IntStream.rangeClosed(1, 40).forEach(present::add);
+        hears(1, new Neighbour(false));
+        hears(2, new Neighbour(false));
+        views.enter(now(), effects::add);
+        assertThat(views.passive()).isEmpty();
+        List<Effect> effects = hears(1, new Shuffle(List.of(member(1)), 2, List.of(member(1), member(3))));
+        assertThat(((ShuffleReply) ((Effect.Send) effects.get(0)).frame()).sample())
+                .hasSize(2);
     }
 
     @Test
-    void whatAShuffleGaveAwayGivesWayFirstToWhatItsAnswerBrings() {
+    void aNeighbourThatAsksToKeepItsLinkIsAskedToAcceptOrDisconnect() {
         withNeighbours();
-        List<Effect> effects = run(30_000);
-        int through = 0;
-        Shuffle shuffle = null;
-        for (Effect effect : effects) {
-            if (effect instanceof Effect.Send send && send.frame() instanceof Shuffle sent) {
-                through = SimulatedOverlay.numberOf(send.to());
-                shuffle = sent;
-            }
-        }
-        List<Origin> given = new ArrayList<>(shuffle.sample());
-        given.retainAll(views.passive());
-        List<Origin> kept = new ArrayList<>(views.passive());
-        kept.removeAll(given);
-        List<Origin> fresh = new ArrayList<>();
-        for (int number = 3; fresh.size() < given.size(); number++) {
-            if (!views.passive().contains(member(number))) {
-                fresh.add(member(number));
-            }
-        }
-        assertThat(views.passive()).hasSize(4);
-        hears(through, new ShuffleReply(List.of(), fresh));
-        assertThat(views.passive()).hasSize(4).containsAll(kept).containsAll(fresh);
+        views.kept(member(3), effects::add);
+        assertThat(taken()).isEmpty();
+        views.kept(member(1), effects::add);
+        assertThat(taken()).containsExactly(says(1, new Neighbour(false)));
+        views.leave();
+        views.kept(member(1), effects::add);
+        assertThat(taken()).as("in a full mesh").isEmpty();
     }
 
     @Test

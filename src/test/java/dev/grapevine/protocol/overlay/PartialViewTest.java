@@ -374,6 +374,17 @@ class PartialViewTest {
     }
 
     @Test
+    void aNeighbourWhoseDisconnectWasLostIsDroppedWhenItKeepsTheLinkOnDemand() {
+        Member peer = viewOf20().get(0);
+        closeReleased();
+
+        assertThat(hears(peer, new OverlayFrame.Keep())).containsExactly(says(peer, new Neighbour(false)));
+        hears(peer, new OverlayFrame.Disconnect());
+
+        assertThat(neighbours).doesNotContain(number(peer.origin()));
+    }
+
+    @Test
     void whoIsReleasedWhileTheSizeWouldAllowBothGoesOverToAPartialViewToo() {
         mesh(15);
         assertThat(hears(member(3), new Release()))

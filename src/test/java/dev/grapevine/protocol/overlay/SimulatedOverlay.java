@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SimulatedOverlay {
 
-    /** A cycle of the paper: each member shuffles once. */
+    /** A cycle of the paper: each member redraws its passive view once. */
     public static final Duration CYCLE = ViewSettings.DEFAULT.shuffleInterval();
 
     private static final long TICK_NANOS = 1_000_000_000L;
@@ -66,7 +66,11 @@ public final class SimulatedOverlay {
 
         @Override
         public @Nullable Origin drawPresent() {
-            return table || !entered ? anyAlive(this) : null; // a newcomer knows a contact in any case
+            if (table || !entered) {
+                return anyAlive(this); // a newcomer knows a contact in any case
+            }
+            int other = (number + 1 + random.nextInt(nodes.size() - 1)) % nodes.size();
+            return nodes.get(other).origin;
         }
 
         @Override
@@ -129,8 +133,8 @@ public final class SimulatedOverlay {
      *
      * @param seed of all chance
      * @param settings of every member's views
-     * @param table whether members know everybody who is alive, as membership tells them, and nobody else; if not, they
-     *     know only whom their views hold, as in the paper, besides one contact when they have nobody
+     * @param table whether members know everybody who is alive, as membership tells them, and nobody else; if not,
+     *     membership never reports a failure, and only a newcomer's contact is known to be alive
      * @param listener is told of neighbours
      */
     public SimulatedOverlay(long seed, ViewSettings settings, boolean table, Listener listener) {
@@ -252,7 +256,7 @@ public final class SimulatedOverlay {
         time.run(duration);
     }
 
-    /** Lets a cycle pass, and closes the links that serve nobody's views, as idle links are closed. */
+    /** Lets a cycle pass, and closes the links that serve nobody's views, and the idle ones that one side does not need. */
     public void cycle() {
         run(CYCLE);
         for (int member : List.copyOf(alive)) {
@@ -262,9 +266,25 @@ public final class SimulatedOverlay {
                 if (!node.views.needs(other.origin) && !other.views.needs(node.origin)) {
                     node.links.remove(peer);
                     other.links.remove(member);
+                } else if (releases(node, other)) {
+                    breakLink(member, peer);
                 }
             }
         }
+    }
+
+    /** Runs until no frame is in flight, because two views agree only then. */
+    void deliverAll() {
+        while (nodes.stream().flatMap(node -> node.links.values().stream()).anyMatch(arrival -> arrival > clock())) {
+            run(Duration.ofMillis(1));
+        }
+    }
+
+    private boolean releases(Node node, Node other) {
+        long usedAt = Math.max(node.links.get(other.number), other.links.getOrDefault(node.number, 0L));
+        return node.views.size() > 0
+                && !node.views.needs(other.origin)
+                && clock() - usedAt >= OverlaySettings.DEFAULT.linkIdle().toNanos();
     }
 
     /**
