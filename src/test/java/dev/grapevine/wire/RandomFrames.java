@@ -163,7 +163,7 @@ final class RandomFrames {
                 () -> new EpidemicFrame.Answer(listOf(this::told), listOf(this::verdict), random.nextBoolean()),
                 () -> new EpidemicFrame.Verdicts(listOf(this::verdict)),
                 () -> new EpidemicFrame.TreeUpdate(
-                        EpidemicFrame.TreeUpdate.Kind.values()[random.nextInt(3)],
+                        EpidemicFrame.TreeUpdate.Kind.values()[random.nextInt(4)],
                         listOf(() -> new EpidemicFrame.TreeUpdate.Position(origin(), number()))),
                 () -> new CallSegment(number(), number(), number(), number(), listOf(this::callMessage)));
     }

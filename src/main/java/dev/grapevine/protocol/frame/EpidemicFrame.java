@@ -118,7 +118,9 @@ public sealed interface EpidemicFrame extends Frame {
             /** The sender asks for the batches after the position, and for all later ones. */
             GRAFT,
             /** The sender is neither parent nor child of the receiver, and asks for another announcement. */
-            DETACH
+            DETACH,
+            /** The sender asks for the one batch at the position. */
+            REQUEST
         }
 
         /**

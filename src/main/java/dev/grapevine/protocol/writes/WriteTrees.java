@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -29,14 +31,17 @@ import org.jspecify.annotations.Nullable;
  * A member announces a batch once on each link, and a neighbour without a parent grafts the first announcer. A member
  * that loses its parent detaches from all neighbours, so that they announce again and its children do the same.
  *
- * <p>A few neighbours are reminded of each batch, and replace a parent that has gone silent. Nothing is ordered or
- * retransmitted beyond that, because anti-entropy repairs what the trees miss.
+ * <p>The neighbours are reminded of each batch in turn, and replace a parent that has gone silent. A few missing batches
+ * are requested once. Nothing is ordered or retransmitted beyond that, because anti-entropy repairs what the trees miss.
  */
 @NullMarked
 public final class WriteTrees {
 
-    /** With ten neighbours each, a member that lacks a batch gets no reminder in about 1 % of the cases. */
-    private static final int REMINDERS = 4;
+    /** The rounds in which all neighbours are reminded of a batch. */
+    private static final int REMINDERS = 5;
+
+    /** A longer hole suggests an overflowing outbox, to which requests would only add. */
+    private static final int MAX_REQUESTED = 4;
 
     /** How long a batch is kept for a neighbour that grafts. */
     private static final long RETENTION_NANOS = 5_000_000_000L;
@@ -116,6 +121,7 @@ public final class WriteTrees {
             }
             return false;
         }
+        requestMissing(tree, from, batch.sequence(), out);
         tree.last = Math.max(tree.last, batch.sequence());
         candidates.remove(tree);
         tree.children.stream().filter(child -> !child.equals(from)).forEach(child -> push(child, batch, out));
@@ -135,6 +141,19 @@ public final class WriteTrees {
         return true;
     }
 
+    private void requestMissing(Tree tree, Origin from, long arrived, Effects out) {
+        if (tree.last > 0 && arrived > tree.last + 1 && arrived - tree.last - 1 <= MAX_REQUESTED) {
+            List<Position> missing = LongStream.range(tree.last + 1, arrived)
+                    .mapToObj(sequence -> new Position(tree.writer, sequence))
+                    .toList();
+            // The writer keeps no batches.
+            Stream.concat(Stream.of(from), neighbours.stream())
+                    .filter(peer -> !peer.equals(tree.writer) && !tree.children.contains(peer))
+                    .findFirst()
+                    .ifPresent(peer -> send(peer, Kind.REQUEST, missing, out));
+        }
+    }
+
     private static boolean isDownstream(Tree tree, Origin peer) {
         return !peer.equals(tree.parent) && !peer.equals(tree.writer);
     }
@@ -150,6 +169,7 @@ public final class WriteTrees {
             case ANNOUNCE -> announced(from, update.positions(), now, out);
             case GRAFT -> update.positions().forEach(position -> grafted(from, position, out));
             case DETACH -> detached(from, update.positions(), out);
+            case REQUEST -> update.positions().forEach(position -> requested(from, position, out));
         }
     }
 
@@ -178,6 +198,14 @@ public final class WriteTrees {
             tree.children.remove(child);
             tree.children.add(child);
             tree.batches.tailMap(position.sequence(), false).values().forEach(batch -> push(child, batch, out));
+        }
+    }
+
+    private void requested(Origin from, Position position, Effects out) {
+        Tree tree = trees.get(position.writer());
+        Operations batch = tree == null ? null : tree.batches.get(position.sequence());
+        if (batch != null) {
+            push(from, batch, out);
         }
     }
 
@@ -255,7 +283,7 @@ public final class WriteTrees {
             }
         });
         candidates.values().removeIf(candidate -> now - candidate.due >= 0);
-        if (!neighbours.isEmpty()) {
+        for (int left = neighbours.size(); left > 0; left -= REMINDERS) {
             turn = (turn + 1) % neighbours.size();
             Origin peer = neighbours.get(turn);
             List<Position> positions = changed.stream()

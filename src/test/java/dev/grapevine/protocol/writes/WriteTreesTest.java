@@ -3,6 +3,7 @@ package dev.grapevine.protocol.writes;
 import static dev.grapevine.protocol.frame.EpidemicFrame.TreeUpdate.Kind.ANNOUNCE;
 import static dev.grapevine.protocol.frame.EpidemicFrame.TreeUpdate.Kind.DETACH;
 import static dev.grapevine.protocol.frame.EpidemicFrame.TreeUpdate.Kind.GRAFT;
+import static dev.grapevine.protocol.frame.EpidemicFrame.TreeUpdate.Kind.REQUEST;
 import static dev.grapevine.protocol.topics.Fixture.ANN;
 import static dev.grapevine.protocol.topics.Fixture.BEN;
 import static dev.grapevine.protocol.topics.Fixture.CLE;
@@ -90,7 +91,7 @@ class WriteTreesTest {
         receive(ANN, ANNOUNCE, 1);
         receive(ANN, 1);
         receive(BEN, GRAFT, 0);
-        IntStream.range(0, 4).forEach(round -> after(100));
+        IntStream.range(0, 5).forEach(round -> after(100));
     }
 
     @Test
@@ -111,12 +112,12 @@ class WriteTreesTest {
     }
 
     @Test
-    void aBatchIsFollowedByFourRoundsOfRemindersThatSkipTheParent() {
+    void aBatchIsFollowedByFiveRoundsOfRemindersThatSkipTheParent() {
         attach();
         receive(ANN, 2);
 
-        assertThat(IntStream.range(0, 4).boxed().flatMap(round -> after(100).stream()))
-                .containsExactly(send(CLE, ANNOUNCE, 2), send(BEN, ANNOUNCE, 2), send(CLE, ANNOUNCE, 2));
+        assertThat(IntStream.range(0, 5).boxed().flatMap(round -> after(100).stream()))
+                .containsExactly(send(BEN, ANNOUNCE, 2), send(CLE, ANNOUNCE, 2), send(BEN, ANNOUNCE, 2));
         assertThat(trees.untilTick(now)).isEqualTo(Long.MAX_VALUE);
     }
 
@@ -139,7 +140,18 @@ class WriteTreesTest {
         receive(CLE, ANNOUNCE, 9);
         receive(ANN, 2);
 
-        assertThat(after(100)).doesNotContain(send(CLE, GRAFT, 2)).hasSize(1);
+        assertThat(after(100)).doesNotContain(send(CLE, GRAFT, 2));
+    }
+
+    @Test
+    void aShortHoleIsRequestedAndForwardedButALongOneIsNot() {
+        attach();
+
+        assertThat(receive(ANN, 3)).containsExactly(send(ANN, REQUEST, 2), push(BEN, 3));
+        assertThat(receive(ANN, 2)).containsExactly(push(BEN, 2));
+        assertThat(receive(CLE, REQUEST, 2)).containsExactly(push(CLE, 2));
+        assertThat(receive(ANN, 9)).containsExactly(push(BEN, 9));
+        assertThat(receive(CLE, REQUEST, 8)).isEmpty();
     }
 
     @Test
