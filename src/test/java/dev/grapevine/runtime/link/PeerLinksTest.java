@@ -86,7 +86,7 @@ class PeerLinksTest {
 
         @Override
         public Hello remote() {
-            return new Hello("test", 1, 1, PEER);
+            return new Hello("test", Hello.MIN_PROTOCOL_VERSION, Hello.PROTOCOL_VERSION, PEER);
         }
 
         @Override
