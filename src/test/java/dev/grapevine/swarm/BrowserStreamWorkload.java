@@ -43,6 +43,9 @@ final class BrowserStreamWorkload extends Workload {
     /** An instance may take this long to find out that it lacks a publisher which a cursor names. */
     private static final long DISCOVERY = 5_000;
 
+    /** The most bytes that a message and its key take in a small buffer. */
+    private static final long SMALL_MESSAGE = 750;
+
     /** One channel of a page. */
     private static final class View {
         final BitSet received = new BitSet();
@@ -102,7 +105,7 @@ final class BrowserStreamWorkload extends Workload {
 
     @Override
     void start(Instance instance) {
-        long clockError = plan.has(Feature.CLOCK_SKEW) ? balancer.nextLong(retention * 2 / 5) : 0;
+        long clockError = plan.has(Feature.CLOCK_SKEW) ? balancer.nextLong(maxClockError()) : 0;
         sites.put(instance, new Site(instance, settings, clockError, timeline));
         instance.exited.asMono().subscribe(null, null, () -> pages.stream()
                 .filter(page -> page.site != null && page.site.instance.equals(instance))
@@ -123,7 +126,7 @@ final class BrowserStreamWorkload extends Workload {
             Mono<Void> change = random.nextInt(3) == 0
                     ? site.flags.remove(key)
                     : site.flags.put(key, (random.nextInt(3) == 0 ? "hidden " : "shown ") + now());
-            call(instance, "a change of a flag", PROMPT, change);
+            callLocal(instance, "a change of a flag", PROMPT, change);
         } else {
             publish(site, Site.CHANNELS.get(random.nextInt(Site.CHANNELS.size())), random);
         }
@@ -136,7 +139,7 @@ final class BrowserStreamWorkload extends Workload {
         sent.add(message);
         String text = (hasSmallBuffer ? message.number() + " " + "x".repeat(500) : payload(message.number(), random))
                 + " " + channel;
-        call(
+        callLocal(
                 site.instance,
                 "publish",
                 PROMPT,
@@ -183,8 +186,7 @@ final class BrowserStreamWorkload extends Workload {
                     audit.check(
                             "a stream ends only with its instance",
                             site.instance.leftAt <= now(),
-                            () -> page + " ended at " + now(),
-                            unless("it was paused", () -> site.instance.pausedUntil > now() - TRANSFER));
+                            () -> page + " ended at " + now());
                     disconnect(page, 0);
                 }));
     }
@@ -277,7 +279,9 @@ final class BrowserStreamWorkload extends Workload {
                                     () -> message.isFromStranger(server, timeline)),
                             unless(
                                     "a kill hid the first messages after a leave",
-                                    () -> message.at() >= message.publisher().leftAt
+                                    () -> message.isFirstAfterLeave(sent.stream()
+                                                    .filter(other -> other.at() > page.connectedAt
+                                                            && view.received.get(other.number())))
                                             && message.isStranded(server, timeline)
                                             && (message.publisher().wasKilled
                                                     || timeline.during(message.at(), message.publisher().exitedAt)
@@ -304,7 +308,8 @@ final class BrowserStreamWorkload extends Workload {
                 () -> page + " was reset at " + now() + ", and had settled at " + page.settledAt,
                 unless(
                         "it was away for longer than the buffer lasts",
-                        () -> hasMoved && (hasSmallBuffer || now() - from > retention / 2)),
+                        () -> hasMoved
+                                && mayBeEvicted(from - settings.heartbeat().toMillis())),
                 upTo("a critical message raced with a stop", () -> sent.stream()
                         .anyMatch(message -> message.at() > earliest
                                 && message.racesWithStop(Math.min(now(), message.publisher().exitedAt)))),
@@ -319,15 +324,35 @@ final class BrowserStreamWorkload extends Workload {
                                                                 - settings.heartbeat()
                                                                         .toMillis()
                                                 && message.publisher().leftAt <= now())),
+                upTo(
+                        "a publisher's first message on a topic followed its leave",
+                        () -> hasMoved
+                                && sent.stream()
+                                        .anyMatch(message -> message.sequence() == 1
+                                                && message.at() >= Math.max(from, message.publisher().leftAt))),
                 unless("its topic was not declared", () -> page.channels.contains(Site.ROOM) && hasMoved),
                 unless(
                         "an instance started alone, with no buffer to copy",
                         () -> hasMoved
-                                && timeline.present().stream()
-                                        .filter(joiner -> joiner.startedAt > 0 && joiner.readyAt > from - DISCOVERY)
+                                && timeline.instances.stream()
+                                        .filter(joiner -> joiner.startedAt > 0
+                                                && Math.min(joiner.readyAt, joiner.exitedAt) > from - DISCOVERY)
                                         .anyMatch(joiner -> timeline.instances.stream()
                                                 .noneMatch(
                                                         other -> other.served(joiner.startedAt, joiner.startedAt)))));
+    }
+
+    /** Unequal clocks shorten the retention by their difference. Each topic can keep over a quarter of the buffer. */
+    private boolean mayBeEvicted(long cursorAt) {
+        long messages =
+                sent.stream().filter(message -> message.at() >= cursorAt).count();
+        return now() - cursorAt > retention - maxClockError()
+                || (hasSmallBuffer
+                        && messages * SMALL_MESSAGE > settings.bufferSize().toBytes() / 4);
+    }
+
+    private long maxClockError() {
+        return plan.has(Feature.CLOCK_SKEW) ? retention * 2 / 5 : 0;
     }
 
     /** A page must catch up with the map of its instance, unless that changes meanwhile. */

@@ -1,6 +1,7 @@
 package dev.grapevine.swarm;
 
 import static dev.grapevine.swarm.Audit.unless;
+import static dev.grapevine.swarm.Audit.upTo;
 
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.simulation.SimulationRandom;
@@ -9,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.function.IntPredicate;
 import java.util.stream.LongStream;
 
 /** Makes the hosts' wall clocks wrong, and tracks how far they have been apart. Times are milliseconds. */
@@ -18,7 +20,7 @@ final class Clocks {
     static final List<Long> ERRORS = List.of(5_000L, 30_000L, 90_000L, 3_600_000L);
 
     /** The error that a host's clock had until a step replaced it. */
-    private record Step(long at, long millis, long before) {}
+    private record Step(int host, long at, long millis, long before) {}
 
     private final SimulatedCluster cluster;
     private final long[] offsets;
@@ -38,7 +40,7 @@ final class Clocks {
     }
 
     void step(int host, long millis) {
-        steps.add(new Step(cluster.time().toMillis(), millis, offsets[host]));
+        steps.add(new Step(host, cluster.time().toMillis(), millis, offsets[host]));
         offsets[host] += millis;
         cluster.faults().clock(host, Duration.ofMillis(offsets[host]));
     }
@@ -57,23 +59,20 @@ final class Clocks {
         return errors.getMax() - errors.getMin();
     }
 
-    boolean wereWrongBy(long millis) {
-        return Math.max(1, millis) <= errorSince(0);
-    }
-
-    /** Excuses a deadline that was missed by no more than the clocks have differed. */
-    Waiver unlessWrongBy(long millis) {
-        return unlessWrongBy(millis, 0);
-    }
-
     /** Excuses a deadline that was missed by no more than the clocks have differed since it was set. */
     Waiver unlessWrongBy(long millis, long since) {
         return unless("a clock was wrong by as much", () -> Math.max(1, millis) <= errorSince(since));
     }
 
-    /** A holder cannot tell such a step from a suspended virtual machine. */
-    Waiver unlessSetForwardSince(long from) {
-        return unless(
-                "a clock was set forward", () -> steps.stream().anyMatch(step -> step.millis > 0 && step.at >= from));
+    /** As {@link #unlessWrongBy}, for a check that repeats until the delay exceeds the difference. */
+    Waiver upToError(long delay, long since) {
+        return upTo("a clock was wrong by as much", () -> delay <= errorSince(since));
+    }
+
+    /** Returns when some hosts' clocks jumped forward. A holder cannot tell that from a suspended virtual machine. */
+    LongStream jumps(IntPredicate hosts) {
+        return steps.stream()
+                .filter(step -> step.millis > 0 && hosts.test(step.host))
+                .mapToLong(Step::at);
     }
 }

@@ -59,7 +59,7 @@ final class ExpiryWorkload extends Workload {
 
     private void put(Instance writer, String key, long ttl) {
         long began = now();
-        call(
+        callLocal(
                 writer,
                 "put",
                 PROMPT,
@@ -78,7 +78,7 @@ final class ExpiryWorkload extends Workload {
             return;
         }
         logins.put(login.key, new Login(login.key, login.writer, login.at, login.deadline, Instance.NEVER, login));
-        call(
+        callLocal(
                 writer,
                 "touch",
                 PROMPT,

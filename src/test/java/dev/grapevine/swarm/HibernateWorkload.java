@@ -55,7 +55,7 @@ final class HibernateWorkload extends ReadLeaseWorkload {
                     readEverywhere(random);
                 })
                 .then(writer.delay(random.nextInt(20)));
-        call(writer, "a commit", 400, caches.get(writer).commit(id, database));
+        callLocal(writer, "a commit", 400, caches.get(writer).commit(id, database));
     }
 
     @Override

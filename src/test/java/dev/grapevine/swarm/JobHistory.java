@@ -14,6 +14,9 @@ final class JobHistory {
     /** How long an owner waits for the other members before it starts a job that one of them may own too. */
     static final long AGREEMENT = 3_000;
 
+    /** The first backoffs, and the attempt that follows them. */
+    private static final long BACKOFF = 5_000;
+
     enum Kind {
         PLAIN,
         DELAYED,
@@ -201,6 +204,19 @@ final class JobHistory {
     /** Such an instance adopts no jobs in its first minute, in case an absent member has finished them. */
     boolean mayAwaitAbsentMember() {
         return sender.leftAt <= timeline.now() && loneStartsSince(Math.max(1, at - 60_000)) > 0;
+    }
+
+    /** Returns whether it, or an earlier job of its key, may be delayed after two crashes or a restart alone. */
+    boolean mayBeHeld() {
+        return kind == Kind.KEYED || crashes() > 1 || mayAwaitAbsentMember();
+    }
+
+    /** Returns whether a wrong clock can have stretched its delay or its backoff until a time. */
+    boolean mayAwaitClock(long time) {
+        long error = run.clocks.errorSince(at);
+        boolean hasTimer = dueAt > at || attempts.stream().anyMatch(one -> one.hasFailed);
+        long setAt = attempts.stream().mapToLong(one -> one.began).reduce(dueAt, Math::max);
+        return hasTimer && error > 0 && time <= setAt + BACKOFF + run.clockSkew() + error;
     }
 
     private long loneStartsSince(long from) {

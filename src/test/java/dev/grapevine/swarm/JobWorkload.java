@@ -9,7 +9,6 @@ import dev.grapevine.faultcost.Figure.Column;
 import dev.grapevine.queue.DeadJob;
 import dev.grapevine.queue.JobOptions;
 import dev.grapevine.queue.QueueOptions;
-import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.simulation.SimulationRandom;
 import dev.grapevine.swarm.Audit.Waiver;
@@ -18,9 +17,10 @@ import dev.grapevine.swarm.JobHistory.Kind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.function.ToLongFunction;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import reactor.core.publisher.Mono;
 
@@ -30,6 +30,7 @@ final class JobWorkload extends Workload {
 
     private static final List<Kind> KINDS = List.of(Kind.values());
     private static final long MAX_DELAY = 20_000;
+    private static final long MAX_HOLD = 100_000;
 
     /** The others take over the jobs of a dead owner after this time, and each that is unable adds a turn. */
     private static final long TAKEOVER = 5_000;
@@ -43,6 +44,9 @@ final class JobWorkload extends Workload {
     private final Map<Instance, JobHistory> lastKeyed = new HashMap<>();
 
     private final Map<JobHistory, JobHistory> predecessors = new HashMap<>();
+
+    /** The overdue jobs whose delay may follow a wrong clock. Their lateness is checked when they start. */
+    private final Set<JobHistory> awaitingClock = new HashSet<>();
 
     JobWorkload(SwarmRun run) {
         super(run, Column.JOBS);
@@ -82,13 +86,16 @@ final class JobWorkload extends Workload {
     private void checkStart(JobHistory job, boolean overlaps) {
         long early = job.dueAt - run.clockSkew() - 1 - now();
         audit.check("a job is not early", early <= 0, job::toString, run.clocks.unlessWrongBy(early, job.at));
+        if (awaitingClock.remove(job)) {
+            long late = now() - job.dueAt - run.clockSkew() - PROMPT - timeline.cost(Column.JOBS, job.dueAt);
+            checkPrompt(job, late <= run.clocks.errorSince(job.at));
+        }
         audit.check(
                 "a job runs once, and not after it is cancelled",
                 job.repeats() <= 0,
                 job::toString,
-                upTo("once for each lost worker", () -> job.repeats() <= job.lostAttempts()),
                 upTo(
-                        "once for each separation or restart alone",
+                        "once for each lost worker, separation or restart alone",
                         () -> job.repeats()
                                 <= job.lostAttempts()
                                         + job.plannedAttempts() * (job.separations() + job.loneStarts())));
@@ -149,7 +156,7 @@ final class JobWorkload extends Workload {
             Mono<Void> sent = queue(instance, kind)
                     .send(payload)
                     .doOnSuccess(end -> audit.check("send completes after its job", job.isDone(), job::toString));
-            call(instance, "send", PROMPT, sent, unlessStruck(job), unlessNoWorkerSince(job.at));
+            call(instance, "send", PROMPT, sent, unlessStruck(job));
             return;
         } else if (kind == Kind.KEYED && lastKeyed.containsKey(instance)) {
             predecessors.put(job, lastKeyed.get(instance));
@@ -183,7 +190,7 @@ final class JobWorkload extends Workload {
         JobOptions options = JobOptions.defaults().withDelay(Duration.ofMillis(job.dueAt - job.at));
         boolean isNamed = job.kind == Kind.TWIN || job.kind == Kind.CANCELLED;
         Mono<String> id = queue(sender, job.kind).enqueue(payload, isNamed ? options.withId(job.id()) : options);
-        call(sender, "enqueue", PROMPT, id.doOnNext(any -> onAccepted.run()), unlessNoWorkerSince(now()));
+        call(sender, "enqueue", PROMPT, id.doOnNext(any -> onAccepted.run()));
     }
 
     private void accept(JobHistory job) {
@@ -199,13 +206,18 @@ final class JobWorkload extends Workload {
     }
 
     private void checkStarted(JobHistory job) {
+        if (job.attempts.isEmpty() && job.kind == Kind.DELAYED && run.clocks.errorSince(job.at) > 0) {
+            awaitingClock.add(job);
+        } else {
+            checkPrompt(job, !job.attempts.isEmpty());
+        }
+    }
+
+    private void checkPrompt(JobHistory job, boolean isPrompt) {
         audit.check(
                 "a job starts promptly",
-                !job.attempts.isEmpty(),
+                isPrompt,
                 job::toString,
-                unless(
-                        "its delay follows a wrong clock",
-                        () -> job.kind == Kind.DELAYED && run.clocks.errorSince(job.at) > 0),
                 timeline.unlessUnhealthy(job.at, job.sender),
                 unless("a member restarted alone", job::mayAwaitAbsentMember),
                 unless(
@@ -253,24 +265,23 @@ final class JobWorkload extends Workload {
     void verify() {
         long began = now();
         drainUntil(began + MAX_DELAY);
-        boolean hasTimers = unfinished(stats -> stats.delayed() + stats.retrying()) > 0;
+
         List<JobHistory> late = jobs.stream().filter(job -> !job.isDone()).toList();
         drainUntil(began + 900_000);
-        boolean awaitsClock = hasTimers && run.clocks.wereWrongBy(now() - began - MAX_DELAY);
+        List<JobHistory> finishedLate = late.stream().filter(JobHistory::isDone).toList();
         audit.check(
                 "a healed queue drains promptly",
                 now() - began <= MAX_DELAY,
-                () -> "it took " + (now() - began) + " ms from " + began + " for "
-                        + late.stream().filter(JobHistory::isDone).toList(),
+                () -> "it took " + (now() - began) + " ms from " + began + " for " + finishedLate,
                 upTo(
                         "a job is delayed after two crashes, or a restart alone",
-                        () -> now() - began <= 100_000
-                                && late.stream()
-                                        .filter(JobHistory::isDone)
-                                        .allMatch(job -> job.kind == Kind.KEYED
-                                                || job.crashes() > 1
-                                                || job.mayAwaitAbsentMember())),
-                unless("a delay or a backoff follows a wrong clock", () -> awaitsClock));
+                        () -> now() - began <= MAX_HOLD && finishedLate.stream().allMatch(JobHistory::mayBeHeld)),
+                upTo(
+                        "a delay or a backoff follows a wrong clock",
+                        () -> jobs.stream().anyMatch(job -> job.mayAwaitClock(now()))
+                                && finishedLate.stream()
+                                        .allMatch(job -> job.mayAwaitClock(job.doneAt)
+                                                || (job.mayBeHeld() && job.doneAt - began <= MAX_HOLD))));
         for (Instance instance : timeline.servingSince(now())) {
             Map<Integer, DeadJob<String>> dead = run.cluster.await(
                     queue(instance, Kind.PLAIN).deadJobs().collectMap(job -> number(job.value())),
@@ -287,15 +298,12 @@ final class JobWorkload extends Workload {
             List<JobHistory> accepted = jobs.stream()
                     .filter(job -> job.acceptedAt != Instance.NEVER && job.kind != Kind.CANCELLED)
                     .toList();
-            long missing = accepted.stream()
-                    .filter(job -> !job.isDone() && !dead.containsKey(job.number) && job.hasSurvivingCopy())
-                    .count();
             accepted.forEach(job -> audit.check(
                     "an accepted job is done or a dead letter",
                     job.isDone() || dead.containsKey(job.number),
                     () -> job + " at " + instance,
                     unless("no copy survived", () -> !job.hasSurvivingCopy()),
-                    upTo("it is still queued for a wrong clock", () -> awaitsClock && missing <= unfinished())));
+                    upTo("it is still queued for a wrong clock", () -> job.mayAwaitClock(now()))));
         }
     }
 
@@ -306,13 +314,9 @@ final class JobWorkload extends Workload {
     }
 
     private long unfinished() {
-        return unfinished(stats -> stats.waiting() + stats.delayed() + stats.retrying());
-    }
-
-    private long unfinished(ToLongFunction<QueueStats> count) {
         return timeline.servingSince(now()).stream()
                 .map(instance -> queue(instance, Kind.PLAIN).stats())
-                .mapToLong(count)
+                .mapToLong(stats -> stats.waiting() + stats.delayed() + stats.retrying())
                 .max()
                 .orElse(0);
     }

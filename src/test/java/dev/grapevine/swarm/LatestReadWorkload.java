@@ -43,7 +43,7 @@ final class LatestReadWorkload extends ReadLeaseWorkload {
                     writes.add(new Write(value, completed(writer, began)));
                     readEverywhere(random);
                 });
-        call(writer, "a visible put", PROMPT, put);
+        callLocal(writer, "a visible put", PROMPT, put);
     }
 
     @Override

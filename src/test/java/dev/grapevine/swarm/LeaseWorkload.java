@@ -146,33 +146,42 @@ final class LeaseWorkload extends Workload {
                 ? now()
                 : ledAt;
         checkTakeover("a leader is replaced within the lease time", ledAt, PROMPT);
-        checkTakeover("a schedule runs", lastRunAt, PERIOD.toMillis() + PROMPT, run.clocks.unlessWrongBy(1));
+        long limit = PERIOD.toMillis() + PROMPT;
+        checkTakeover(
+                "a schedule runs",
+                lastRunAt,
+                limit,
+                run.clocks.upToError(now() - vacantSince(lastRunAt) - LEASE_TIME - limit, lastRunAt));
     }
 
     private Mono<Boolean> once(Instance caller, String name) {
         long began = now();
         unanswered.merge(name, 1, Integer::sum);
-        return leases(caller).once(name, ONCE).doOnNext(isFirst -> {
-            int others = unanswered.merge(name, -1, Integer::sum);
-            Claim first = isFirst ? firstCallers.put(name, new Claim(caller, began, now(), true)) : null;
-            if (first != null) {
-                audit.check(
-                        "a name has one first caller",
-                        false,
-                        () -> name + " went to " + first + " and to " + caller,
-                        waivers(
-                                first.caller,
-                                caller,
-                                Math.min(began, first.from),
-                                run.clocks.unlessWrongBy(ONCE.toMillis() - 2 * run.clockSkew() - 10_000, first.from)));
-            } else {
-                audit.check(
-                        "a name has one first caller",
-                        isFirst || firstCallers.containsKey(name),
-                        () -> name + " was refused to " + caller + " at " + now(),
-                        unless("another call has no result", () -> others > 0));
-            }
-        });
+        return leases(caller)
+                .once(name, ONCE)
+                .doOnError(failed -> unanswered.merge(name, -1, Integer::sum))
+                .doOnNext(isFirst -> {
+                    int others = unanswered.merge(name, -1, Integer::sum);
+                    Claim first = isFirst ? firstCallers.put(name, new Claim(caller, began, now(), true)) : null;
+                    if (first != null) {
+                        audit.check(
+                                "a name has one first caller",
+                                false,
+                                () -> name + " went to " + first + " and to " + caller,
+                                waivers(
+                                        first.caller,
+                                        caller,
+                                        Math.min(began, first.from),
+                                        run.clocks.unlessWrongBy(
+                                                ONCE.toMillis() - 2 * run.clockSkew() - 10_000, first.from)));
+                    } else {
+                        audit.check(
+                                "a name has one first caller",
+                                isFirst || firstCallers.containsKey(name),
+                                () -> name + " was refused to " + caller + " at " + now(),
+                                unless("the first caller has yet to get its answer, or was killed", () -> others > 0));
+                    }
+                });
     }
 
     private void claim(Instance caller, String call, String name, Mono<?> claim) {
@@ -193,7 +202,15 @@ final class LeaseWorkload extends Workload {
                 unlessAllAwaitsVictim(began),
                 unlessStruckClaimant(name, began),
                 unlessOldClaimsReturnedSince(began - LEASE_TIME),
-                run.clocks.unlessSetForwardSince(began - LEASE_TIME));
+                unlessClaimantsClockJumped(name, began - LEASE_TIME));
+    }
+
+    private Waiver unlessClaimantsClockJumped(String name, long since) {
+        return unless("a claimant's clock jumped forward", () -> claims.get(name).stream()
+                .filter(claim -> claim.to + PROMPT >= since)
+                .anyMatch(claim -> run.clocks
+                        .jumps(host -> host == claim.caller.host)
+                        .anyMatch(at -> Math.max(since, claim.from) <= at && at <= claim.to + PROMPT)));
     }
 
     /** The table of fault costs is for {@code majority()}. The other rule waits until a silent member is removed. */
@@ -244,19 +261,18 @@ final class LeaseWorkload extends Workload {
                 .anyMatch(stored -> stored.storedUntil >= 0 && run.voters.mayBeRefoundedSince(stored.exitedAt)));
     }
 
-    /** Each fault or leave may take the lease from its next holder, so the time counts from the latest. */
+    /** Each fault, leave or jump of a clock may take the lease from its next holder, so the time counts from the latest. */
+    private long vacantSince(long lastWorkAt) {
+        return run.clocks.jumps(any -> true).reduce(Math.max(lastWorkAt, timeline.lastEvent()), Math::max);
+    }
+
     private void checkTakeover(String promise, long lastWorkAt, long limit, Waiver... others) {
-        long since = Math.max(lastWorkAt, timeline.lastEvent());
+        long since = vacantSince(lastWorkAt);
         audit.check(
                 promise,
                 now() - since <= limit + LEASE_TIME,
                 () -> "no work from " + lastWorkAt + " to " + now(),
-                Stream.concat(
-                                Stream.of(
-                                        timeline.unlessUnhealthy(since),
-                                        run.voters.unlessMinoritySince(since),
-                                        run.clocks.unlessSetForwardSince(since)),
-                                Stream.of(others))
+                Stream.concat(Stream.of(run.voters.unlessMinoritySince(since)), Stream.of(others))
                         .toArray(Waiver[]::new));
     }
 
@@ -278,7 +294,7 @@ final class LeaseWorkload extends Workload {
                 "a schedule runs",
                 now() - lastRunAt <= PERIOD.toMillis() + PROMPT,
                 () -> "its last run began at " + lastRunAt + ", now is " + now(),
-                run.clocks.unlessWrongBy(now() - lastRunAt - PERIOD.toMillis() - PROMPT));
+                run.clocks.upToError(now() - lastRunAt - PERIOD.toMillis() - PROMPT, lastRunAt));
         ran.forEach((time, before) -> {
             Map.Entry<Instant, Term> after = ran.higherEntry(time);
             Stream.iterate(

@@ -22,6 +22,8 @@ import java.util.function.Predicate;
 /** Writes keys once and removes some of them, overwrites others, counts, and tracks presence. */
 final class MapWorkload extends Workload {
 
+    private static final long READY_GRACE = 5_000;
+
     private record Write(String key, Instance writer, long at) {}
 
     private final List<Write> puts = new ArrayList<>();
@@ -89,8 +91,14 @@ final class MapWorkload extends Workload {
                         running.stream().anyMatch(peer -> has(peer, put.key)),
                         () -> "nobody has " + put + " at " + now(),
                         unless("it could reach no member that stayed", () -> !timeline.hadHeir(leaver)),
-                        unless("its heir was killed", () -> timeline.instances.stream()
-                                .anyMatch(peer -> peer.wasKilled && peer.exitedAt >= put.at))));
+                        unless("its only heir was killed", () -> mayHaveLostHeir(put))));
+    }
+
+    /** One confirmation ends the handover, so a peer that a short fault has separated from the writer may lack the write. */
+    private boolean mayHaveLostHeir(Write put) {
+        return timeline.instances.stream().anyMatch(peer -> peer.wasKilled && peer.exitedAt >= put.at)
+                && timeline.servingSince(put.at).stream()
+                        .noneMatch(peer -> timeline.wereConnected(put.writer, peer, put.at, now()));
     }
 
     /** Runs before the instance joins, so that no peer can hide a loss. */
@@ -116,9 +124,18 @@ final class MapWorkload extends Workload {
                 missing.isEmpty(),
                 () -> instance + " lacks " + missing.size() + " of " + held.size() + " entries at " + now()
                         + ", such as " + missing.get(0),
-                unless("it could reach no source", () -> sources.stream()
-                        .noneMatch(source -> source.leftAt > now()
-                                && timeline.wereConnected(instance, source, instance.startedAt, now()))));
+                unless(
+                        "it found no source within its grace period",
+                        () -> now() >= instance.startedAt + READY_GRACE
+                                && sources.stream().allMatch(source -> isHidden(source, instance))));
+    }
+
+    /** A slow link hides no source, and neither does the joiner's own pause. */
+    private boolean isHidden(Instance source, Instance joiner) {
+        return source.leftAt <= now()
+                || timeline.during(joiner.startedAt, now())
+                        .filter(outage -> outage.separates(source, joiner) && outage.mayCauseRemovalBy(now()))
+                        .anyMatch(outage -> outage.isOfNetwork() ? !outage.slowsHost() : outage.strikes(source));
     }
 
     @Override
@@ -126,7 +143,7 @@ final class MapWorkload extends Workload {
         String key = "key-" + ++keys;
         switch (random.nextInt(7)) {
             case 0, 1 ->
-                call(
+                callLocal(
                         instance,
                         "put",
                         PROMPT,
@@ -138,14 +155,14 @@ final class MapWorkload extends Workload {
                         }));
             case 2 -> remove(instance, "key-" + (keys - random.nextInt(random.nextBoolean() ? keys : 20)));
             case 3 ->
-                call(
+                callLocal(
                         instance,
                         "update",
                         PROMPT,
                         shared(instance).update("key-" + random.nextInt(2), old -> old == null ? key : null));
             case 4 -> {
                 attemptedAdditions++;
-                call(
+                callLocal(
                         instance,
                         "add",
                         PROMPT,
@@ -170,7 +187,7 @@ final class MapWorkload extends Workload {
     /** Each instance counts in a key of its own. */
     private void overwrite(Instance writer) {
         Write write = new Write(Integer.toString(keys), writer, now());
-        call(
+        callLocal(
                 writer,
                 "put",
                 PROMPT,
@@ -194,7 +211,7 @@ final class MapWorkload extends Workload {
     private void remove(Instance instance, String key) {
         if (map(instance).containsKey(key)) {
             removing.add(key);
-            call(
+            callLocal(
                     instance,
                     "remove",
                     PROMPT,

@@ -41,8 +41,6 @@ final class MembershipWorkload extends Workload {
                                         && event.member().origin().equals(other.origin))
                                 .forEach(other -> check(instance, other, event.type(), removedAt)),
                         run::fail);
-        // The founders wait for up to readyTimeout for a peer that vanished before it listed its stores.
-        boolean isFounding = timeline.servingSince(now()).isEmpty();
         call(
                 instance,
                 "ready",
@@ -52,15 +50,19 @@ final class MembershipWorkload extends Workload {
                         "it waits for the members with the stored state",
                         () -> plan.has(Feature.STORAGE)
                                 && plan.has(Feature.EXPECTED_MEMBERS)
+                                && hasNewDirectory(instance)
                                 && timeline.present().stream()
                                                 .filter(other -> other.startedAt <= instance.startedAt)
                                                 .filter(other -> timeline.isHealthy(other, instance.startedAt))
                                                 .count()
-                                        < plan.members()),
-                unless("it or another starting member has left", () -> timeline.instances.stream()
-                        .anyMatch(other -> other.leftAt <= now()
-                                && other.exitedAt >= instance.startedAt - (isFounding ? 120_000 : 0)
-                                && other.readyAt > other.leftAt)));
+                                        < plan.members()));
+    }
+
+    /** A directory stays new until an instance has become ready in it. */
+    private boolean hasNewDirectory(Instance instance) {
+        return timeline.predecessor(instance)
+                .map(last -> last.storedUntil < 0 || (last.readyAt > last.leftAt && hasNewDirectory(last)))
+                .orElse(true);
     }
 
     private void check(Instance observer, Instance other, MembershipEvent.Type type, Map<Instance, Long> removedAt) {
@@ -72,14 +74,19 @@ final class MembershipWorkload extends Workload {
         }
         boolean isRemoval = type == MembershipEvent.Type.DIED || type == MembershipEvent.Type.LEFT;
         boolean wereServing = other.readyAt < other.leftAt && observer.served(other.leftAt - Timeline.TRANSFER, now());
-        if (isRemoval && wereServing && !other.wasKilled && other.leftAt <= now() && !run.hasPartialViews()) {
+        if (isRemoval && wereServing && !other.wasKilled && other.leftAt <= now()) {
             audit.check(
                     "a graceful stop is no death",
                     type == MembershipEvent.Type.LEFT,
                     detail,
                     unless(
                             "a fault hid the leave",
-                            () -> !timeline.wereConnected(observer, other, other.leftAt, now())));
+                            () -> !timeline.wereConnected(observer, other, other.leftAt, now())),
+                    unless(
+                            "a join overlapped the leave in partial-view mode",
+                            () -> run.hasPartialViews()
+                                    && timeline.present().stream()
+                                            .anyMatch(joiner -> joiner.readyAt > other.leftAt - PROMPT)));
         }
         if (isRemoval) {
             removedAt.put(other, now());
@@ -174,8 +181,7 @@ final class MembershipWorkload extends Workload {
                         detail,
                         unless(
                                 "a fault separated them for long",
-                                () -> timeline.mayHaveRemoved(instance, other, since)),
-                        unless("a fault kept them from meeting", () -> !run.contacts.haveMet(instance, other)));
+                                () -> timeline.mayHaveRemoved(instance, other, since)));
             } else if (other.exitedAt < since && other.exitedAt > now() - 2 * SLOWEST_REMOVAL) {
                 audit.check(
                         "an exit is detected",

@@ -30,9 +30,6 @@ import reactor.core.publisher.Flux;
 @NullMarked
 abstract class MessageWorkload extends Workload {
 
-    /** The time that the announcement of a leave may take. */
-    private static final long LEAVE = 100;
-
     final List<Publication> sent = new ArrayList<>();
 
     private final BitSet accepted = new BitSet();
@@ -81,7 +78,7 @@ abstract class MessageWorkload extends Workload {
     }
 
     final void publish(Topic<String> topic, Publication message, String payload) {
-        call(
+        callLocal(
                 message.publisher(),
                 "publish",
                 PROMPT,
@@ -166,7 +163,8 @@ abstract class MessageWorkload extends Workload {
                 detail,
                 unless(
                         "a publisher left during a replay",
-                        () -> inbox.kind == Kind.REPLAY
+                        () -> (gap.isOpenEnded() || !publisher.makesCalls)
+                                && inbox.kind == Kind.REPLAY
                                 && publisher.leftAt <= now()
                                 && publisher.exitedAt > inbox.since - TRANSFER
                                 && now() < inbox.since + TRANSFER),
@@ -178,8 +176,10 @@ abstract class MessageWorkload extends Workload {
                                                 message.publisher().equals(publisher) && message.racesWithStop(now()))),
                 unless(
                         "one of the two was joining or leaving",
-                        () -> subscriber.leftAt <= now()
-                                || publisher.leftAt < Math.max(publisher.readyAt, subscriber.readyAt) + linking));
+                        () -> gap.isOpenEnded()
+                                && (subscriber.leftAt <= now()
+                                        || publisher.leftAt
+                                                < Math.max(publisher.readyAt, subscriber.readyAt) + linking)));
     }
 
     private boolean mayHaveLost(Inbox inbox, Instance publisher) {
@@ -252,12 +252,8 @@ abstract class MessageWorkload extends Workload {
                 unless(
                         "a kill hid the first messages after a leave",
                         () -> (publisher.wasKilled || (!publisher.isRunning() && wasRejected(message, subscriber)))
-                                && message.at() >= publisher.leftAt
-                                && publisher.leftAt < publisher.exitedAt
-                                && inbox.latest.values().stream()
-                                        .map(Receipt::message)
-                                        .noneMatch(last -> last.publisher().equals(publisher)
-                                                && last.at() > publisher.leftAt + LEAVE)
+                                && message.isFirstAfterLeave(
+                                        inbox.latest.values().stream().map(Receipt::message))
                                 && message.isStranded(subscriber, timeline)));
         audit.check(
                 "a retained message arrives",

@@ -4,11 +4,15 @@ import static dev.grapevine.swarm.Timeline.TRANSFER;
 
 import dev.grapevine.topic.Priority;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /** A message as its publisher sent it. Its number is unique in its workload, and its sequence in its source. */
 @NullMarked
 record Publication(int number, Source source, long sequence, long at) {
+
+    /** The time that the announcement of a leave may take. */
+    private static final long LEAVE = 100;
 
     /** The messages of one source are ordered. */
     record Source(Instance publisher, String topic, Priority priority) {}
@@ -41,6 +45,15 @@ record Publication(int number, Source source, long sequence, long at) {
     /** Returns whether the message is critical and so late that it may arrive after its publisher's final digest. */
     boolean racesWithStop(long now) {
         return source.priority == Priority.CRITICAL && at >= Math.max(publisher().leftAt, now - TRANSFER);
+    }
+
+    /** Returns whether it followed its publisher's leave, and none of some received messages did. */
+    boolean isFirstAfterLeave(Stream<Publication> received) {
+        Instance publisher = publisher();
+        return at >= publisher.leftAt
+                && publisher.leftAt < publisher.exitedAt
+                && received.noneMatch(
+                        other -> other.publisher().equals(publisher) && other.at > publisher.leftAt + LEAVE);
     }
 
     /** Returns whether no remaining member has been in contact with the publisher since an instance started. */

@@ -119,7 +119,7 @@ final class RateLimitWorkload extends Workload {
                 ? store(caller).execute("key" + key, new byte[0]).map(reply -> ByteBuffer.wrap(reply)
                         .getLong())
                 : limiter(caller, key).tryAcquire("key" + key).map(verdict -> PERMITS - verdict.remaining());
-        call(
+        callLocal(
                 caller,
                 "a limiter's call",
                 PROMPT,
@@ -165,14 +165,14 @@ final class RateLimitWorkload extends Workload {
                                                         gone.leftAt <= last.at() && last.began() <= gone.exitedAt)));
             }
         });
-        call(caller, "acquire", PROMPT + 2 * PACE * plan.members(), permit);
+        callLocal(caller, "acquire", PROMPT + 2 * PACE * plan.members(), permit);
     }
 
     private void takeAndReset(Instance caller, SimulationRandom random) {
         int key = 3 * resetKeys++ + random.nextInt(2);
         RateLimiter limiter = limiter(caller, key);
         long began = now();
-        call(
+        callLocal(
                 caller,
                 "a reset",
                 PROMPT + 3_000,
@@ -186,7 +186,7 @@ final class RateLimitWorkload extends Workload {
 
     private void checkReset(Instance caller, Reset reset) {
         long began = now();
-        call(
+        callLocal(
                 caller,
                 "a peek",
                 PROMPT,
@@ -198,12 +198,7 @@ final class RateLimitWorkload extends Workload {
                                 () -> caller + " at " + now() + " saw " + verdict + " after " + reset,
                                 unless(
                                         "a fault kept it from a copy",
-                                        () -> excess.mayMissReset(reset.call, new Grant(caller, began, now()))),
-                                unless(
-                                        "all instances were stopping",
-                                        () -> timeline.servingSince(reset.call.at())
-                                                        .isEmpty()
-                                                && caller.leftAt <= now()))));
+                                        () -> excess.mayMissReset(reset.call, new Grant(caller, began, now()))))));
     }
 
     /** Idle keys show a loss only at their next call. */

@@ -126,12 +126,14 @@ final class SpringCacheWorkload extends ReadLeaseWorkload {
                             .allMatch(other -> other.isRunning() || other.exitedAt < began - PROMPT);
             for (Change change : changes) {
                 change.hasReturned = true;
-                change.awaited = isTimely ? reachedSince(writer, began) : List.of();
+                change.awaited = reachedSince(writer, began).stream()
+                        .filter(reader -> isTimely && reader.leftAt > now())
+                        .toList();
                 lastChange = change;
             }
             readEverywhere(random);
         });
-        call(writer, "a change", 400, wait);
+        callLocal(writer, "a change", 400, wait);
     }
 
     private Change change(Instance writer, SimulationRandom random) {
@@ -188,16 +190,15 @@ final class SpringCacheWorkload extends ReadLeaseWorkload {
                         rows.get(row).subList(cache.values[row], rows.get(row).size()))
                 .flatMap(List::stream)
                 .filter(change -> change.hasReturned || !change.writer.isRunning())
-                .min(Comparator.comparing(change -> isLeaving(reader, change) || isOnItsWay(reader, change)));
+                .min(Comparator.comparing(change -> isOnItsWay(reader, change)));
         missed.or(() -> Optional.ofNullable(lastChange))
                 .ifPresent(change -> audit.check(
                         "no instance serves a value from before a change",
                         missed.isEmpty(),
                         () -> reader + " at " + now() + " missed the change of " + change.writer + " at "
                                 + change.began,
-                        unless("the reader was leaving", () -> isLeaving(reader, change)),
                         unless(
-                                "the reader was out of reach, and has yet to return",
+                                "the reader was not waited for, and the eviction is on its way",
                                 () -> isOnItsWay(reader, change))));
         loadMissing(reader, cache, random);
     }
@@ -217,11 +218,7 @@ final class SpringCacheWorkload extends ReadLeaseWorkload {
         }
     }
 
-    private boolean isLeaving(Instance reader, Change change) {
-        return reader.leftAt <= now() && !reader.equals(change.writer);
-    }
-
-    /** A writer that runs sends the eviction or a gap. For a lost one, the reader clears at its death and the next join. */
+    /** A writer sends the eviction or a gap. If it ends out of reach, the reader clears at its death and the next join. */
     private boolean isOnItsWay(Instance reader, Change change) {
         Instance writer = change.writer;
         if (reader.equals(writer)
@@ -231,8 +228,10 @@ final class SpringCacheWorkload extends ReadLeaseWorkload {
             return false;
         }
         long recently = now() - Timeline.TRANSFER;
-        if (writer.isRunning()) {
-            return recently < change.began || !timeline.hasReached(writer, reader, recently);
+        if (writer.isRunning()
+                || (!writer.wasKilled && timeline.wereConnected(writer, reader, change.began, writer.exitedAt))) {
+            return recently < Math.max(change.began, reader.readyAt)
+                    || !timeline.wereConnected(writer, reader, recently, now());
         }
         boolean hasCleared = !change.estranged.contains(reader)
                 || timeline.instances.stream()

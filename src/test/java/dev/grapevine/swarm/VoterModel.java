@@ -44,7 +44,8 @@ final class VoterModel {
         boolean hasLostVoter = timeline.hasLostMemberSince(allVotedAt) || !timeline.isConnectedSince(now);
         boolean hasNewcomer =
                 present.stream().anyMatch(instance -> instance.startedAt > 0 && !hasClusterState(instance));
-        if (hasNewcomer && (keepers == 0 || (hasLostVoter && 2 * keepers <= plan.members()))) {
+        boolean mayBeOutvoted = plan.has(Feature.EXPECTED_MEMBERS) && hasLostVoter && 2 * keepers <= plan.members();
+        if (hasNewcomer && (keepers == 0 || mayBeOutvoted)) {
             refoundedAt = now;
         }
         // Only the spare host does not return, so only its vote can stay lost.
@@ -87,7 +88,11 @@ final class VoterModel {
     }
 
     Waiver unlessRefoundedSince(long from) {
-        return unless("a majority started without the others", () -> mayBeRefoundedSince(from));
+        return unless(
+                plan.has(Feature.EXPECTED_MEMBERS)
+                        ? "a majority started without the others"
+                        : "no member kept the state",
+                () -> mayBeRefoundedSince(from));
     }
 
     /** For a call that begins now. */

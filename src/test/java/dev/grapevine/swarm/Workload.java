@@ -2,13 +2,16 @@ package dev.grapevine.swarm;
 
 import dev.grapevine.faultcost.Figure.Column;
 import dev.grapevine.simulation.SimulationRandom;
+import dev.grapevine.storage.StorageException;
 import dev.grapevine.swarm.Audit.Waiver;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Signal;
 
 /** Uses one feature on every instance, and checks its guarantees. */
 abstract class Workload {
@@ -55,6 +58,33 @@ abstract class Workload {
 
     /** Subscribes to a call. Among a healthy majority, it must succeed within the limit plus the cost of the faults. */
     final void call(Instance caller, String name, long limit, Mono<?> call, Waiver... waivers) {
+        Waiver unhealthy = timeline.unlessUnhealthy(now(), caller);
+        subscribe(caller, name, limit, call, end -> Stream.concat(Stream.of(unhealthy), Stream.of(waivers)));
+    }
+
+    /** Subscribes to a call that needs no other member, or gives up on them. It must succeed on a minority side too. */
+    final void callLocal(Instance caller, String name, long limit, Mono<?> call) {
+        long began = now();
+        subscribe(
+                caller,
+                name,
+                limit,
+                call,
+                end -> Stream.of(
+                        Audit.upTo(
+                                "its caller was paused or starved",
+                                () -> end.isOnComplete()
+                                        && began <= caller.pausedUntil + PROMPT
+                                        && isWithin(limit + PROMPT, caller.pausedUntil)),
+                        Audit.upTo(
+                                "its caller's disk was full",
+                                () -> end.getThrowable() instanceof StorageException
+                                        && plan.has(Feature.SYNC_ALWAYS)
+                                        && timeline.hadFullDisk(caller.host))));
+    }
+
+    private void subscribe(
+            Instance caller, String name, long limit, Mono<?> call, Function<Signal<Void>, Stream<Waiver>> waivers) {
         long began = now();
         String label = "%s %d of %s at %d".formatted(name, ++calls, caller, began);
         pending.put(label, caller);
@@ -66,18 +96,18 @@ abstract class Workload {
                             pending.remove(label);
                             run.offer(Fault.Aim.FINISHER, caller);
                             Waiver stopping = Audit.unless("its caller was stopping", () -> !caller.makesCalls);
-                            long took = now() - began;
                             audit.check(
                                     name + " succeeds promptly",
-                                    end.isOnComplete()
-                                            && (took <= limit || took <= limit + timeline.cost(column, began)),
-                                    () -> label + " took " + took + " ms: " + end,
-                                    Stream.concat(
-                                                    Stream.of(timeline.unlessUnhealthy(began, caller), stopping),
-                                                    Stream.of(waivers))
+                                    end.isOnComplete() && isWithin(limit, began),
+                                    () -> label + " took " + (now() - began) + " ms: " + end,
+                                    Stream.concat(Stream.of(stopping), waivers.apply(end))
                                             .toArray(Waiver[]::new));
                         },
                         run::fail);
+    }
+
+    private boolean isWithin(long limit, long began) {
+        return now() - began <= limit || now() - began <= limit + timeline.cost(column, began);
     }
 
     /** Checks that something from a healthy instance reaches all healthy instances promptly. */
