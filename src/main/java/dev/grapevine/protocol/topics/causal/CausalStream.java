@@ -60,6 +60,7 @@ final class CausalStream {
     private final Map<Origin, Long> skipped = new LinkedHashMap<>();
 
     private long delivered;
+    private boolean hasDelivered;
     private int met;
     private @Nullable Origin waitsFor;
     private boolean isUnheard;
@@ -92,7 +93,13 @@ final class CausalStream {
 
     void delivered(long last) {
         delivered = last;
+        hasDelivered = true;
         met = 0;
+    }
+
+    /** Returns false while the position is only where the stream starts for this member. */
+    boolean hasDelivered() {
+        return hasDelivered;
     }
 
     void add(Part part) {

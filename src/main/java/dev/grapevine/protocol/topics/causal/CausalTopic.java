@@ -87,7 +87,7 @@ final class CausalTopic {
             untilFullCauses = Limits.FULL_CAUSES_EVERY - 1;
             Map<Origin, Long> all = newestLast();
             streams.values().stream()
-                    .filter(stream -> stream.delivered() > 0 && !publishers.isExpired(stream.origin(), now))
+                    .filter(stream -> stream.hasDelivered() && !publishers.isExpired(stream.origin(), now))
                     .forEach(stream -> all.put(stream.origin(), stream.delivered()));
             all.putAll(sinceLast);
             sinceLast = all;

@@ -131,6 +131,14 @@ class CausalOrderTest {
     }
 
     @Test
+    void theStartOfAStreamWhoseFirstMessageWaitsIsNoDependency() {
+        node.receive(BEN, digest(BEN, CHAT, 5, 1, 4));
+        receive(BEN, 5, sealed("m5", upTo(CLE, 1)));
+
+        assertThat(namedByNext(1)).isEmpty();
+    }
+
+    @Test
     void allThatItDependsOnIsNamedNowAndThenAndToWhoBeginsWithIt() {
         receive(ANN, 1, sealed("m1"));
         node.publish(CHAT, payloads(1, Limits.FULL_CAUSES_EVERY));
