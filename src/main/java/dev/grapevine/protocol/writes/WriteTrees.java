@@ -37,9 +37,6 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public final class WriteTrees {
 
-    /** The rounds in which all neighbours are reminded of a batch. */
-    private static final int REMINDERS = 5;
-
     /** A longer hole suggests an overflowing outbox, to which requests would only add. */
     private static final int MAX_REQUESTED = 4;
 
@@ -101,7 +98,7 @@ public final class WriteTrees {
     public WriteTrees(RumorSettings settings, MemberView members, List<Origin> neighbours) {
         this.members = members;
         this.neighbours = neighbours;
-        this.interval = settings.interval().toNanos();
+        this.interval = settings.interval().toNanos() / 2; // a change of parent takes two rounds
         this.maxBytes = settings.maxBytes();
     }
 
@@ -131,7 +128,7 @@ public final class WriteTrees {
                 send(peer, Kind.ANNOUNCE, List.of(tree.position()), out);
             }
         }
-        tree.remindersLeft = REMINDERS;
+        tree.remindersLeft = neighbours.size();
         planRound(now);
         changed.add(tree);
         long bytes = (long) batch.size() + RumorSettings.OVERHEAD_BYTES;
@@ -283,7 +280,7 @@ public final class WriteTrees {
             }
         });
         candidates.values().removeIf(candidate -> now - candidate.due >= 0);
-        for (int left = neighbours.size(); left > 0; left -= REMINDERS) {
+        if (!neighbours.isEmpty()) {
             turn = (turn + 1) % neighbours.size();
             Origin peer = neighbours.get(turn);
             List<Position> positions = changed.stream()
@@ -292,7 +289,7 @@ public final class WriteTrees {
                     .toList();
             send(peer, Kind.ANNOUNCE, positions, out);
         }
-        changed.removeIf(tree -> --tree.remindersLeft == 0);
+        changed.removeIf(tree -> --tree.remindersLeft <= 0);
     }
 
     private void evict(long now) {

@@ -91,7 +91,7 @@ class WriteTreesTest {
         receive(ANN, ANNOUNCE, 1);
         receive(ANN, 1);
         receive(BEN, GRAFT, 0);
-        IntStream.range(0, 5).forEach(round -> after(100));
+        IntStream.range(0, 3).forEach(round -> after(50));
     }
 
     @Test
@@ -112,12 +112,12 @@ class WriteTreesTest {
     }
 
     @Test
-    void aBatchIsFollowedByFiveRoundsOfRemindersThatSkipTheParent() {
+    void eachNeighbourButTheParentIsRemindedOfABatch() {
         attach();
         receive(ANN, 2);
 
-        assertThat(IntStream.range(0, 5).boxed().flatMap(round -> after(100).stream()))
-                .containsExactly(send(BEN, ANNOUNCE, 2), send(CLE, ANNOUNCE, 2), send(BEN, ANNOUNCE, 2));
+        assertThat(IntStream.range(0, 3).boxed().flatMap(round -> after(50).stream()))
+                .containsExactly(send(BEN, ANNOUNCE, 2), send(CLE, ANNOUNCE, 2));
         assertThat(trees.untilTick(now)).isEqualTo(Long.MAX_VALUE);
     }
 
@@ -126,7 +126,7 @@ class WriteTreesTest {
         attach();
         receive(CLE, ANNOUNCE, 3);
 
-        assertThat(after(99)).isEmpty();
+        assertThat(after(49)).isEmpty();
         assertThat(after(1)).containsExactly(send(CLE, GRAFT, 1));
         assertThat(receive(ANN, 2)).contains(push(BEN, 2));
         assertThat(receive(CLE, 2)).isEmpty();
@@ -140,7 +140,7 @@ class WriteTreesTest {
         receive(CLE, ANNOUNCE, 9);
         receive(ANN, 2);
 
-        assertThat(after(100)).doesNotContain(send(CLE, GRAFT, 2));
+        assertThat(after(50)).doesNotContain(send(CLE, GRAFT, 2));
     }
 
     @Test
