@@ -83,9 +83,10 @@ final class MembershipWorkload extends Workload {
                             "a fault hid the leave",
                             () -> !timeline.wereConnected(observer, other, other.leftAt, now())),
                     unless(
-                            "a join overlapped the leave in partial-view mode",
+                            "the observer or a successor joined during the leave in partial-view mode",
                             () -> run.hasPartialViews()
                                     && timeline.present().stream()
+                                            .filter(joiner -> joiner == observer || joiner.host == other.host)
                                             .anyMatch(joiner -> joiner.readyAt > other.leftAt - PROMPT)));
         }
         if (isRemoval) {
