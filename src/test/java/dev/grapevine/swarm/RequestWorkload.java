@@ -288,12 +288,7 @@ final class RequestWorkload extends Workload {
                 PROMPT,
                 answers,
                 unless("it waited for a struck responder", () -> routes.hasStruck(any -> true, began)),
-                unless("no responder stayed", () -> timeline.servingSince(since).isEmpty()),
-                unless(
-                        "it dialled a responder that was leaving",
-                        () -> run.hasPartialViews()
-                                && timeline.instances.stream()
-                                        .anyMatch(other -> since <= other.leftAt && other.leftAt <= now())));
+                unless("no responder stayed", () -> timeline.servingSince(since).isEmpty()));
     }
 
     @Override
