@@ -1,7 +1,5 @@
 package dev.grapevine.protocol.leases;
 
-import dev.grapevine.protocol.rumor.Strategy;
-
 /**
  * Staggers the members that want the same lease in partial-view mode, where each claim dials a quorum. Their number
  * doubles with each interval, so the first claim spreads before more than a few follow it, however many want the lease
@@ -21,10 +19,10 @@ public final class ContentionDelay {
      *
      * @param owner see {@link ClaimKey#owner}
      * @param members the size of the cluster in partial-view mode, and otherwise 0
-     * @param strategy how claims spread
+     * @param usesTrees whether claims spread along trees, and not as rumors
      */
-    public static long of(String owner, int members, Strategy strategy) {
-        long interval = strategy.equals(Strategy.TREES) ? TREE_NANOS : RUMOR_NANOS;
+    public static long of(String owner, int members, boolean usesTrees) {
+        long interval = usesTrees ? TREE_NANOS : RUMOR_NANOS;
         double rank = Integer.toUnsignedLong(owner.hashCode() * 0x9e3779b9) / 0x1p32 * members;
         return (long) (interval * StrictMath.log1p(rank) / StrictMath.log(2));
     }

@@ -9,6 +9,7 @@ import dev.grapevine.protocol.leases.ClaimKey;
 import dev.grapevine.protocol.leases.ContentionDelay;
 import dev.grapevine.protocol.leases.LeaseCore;
 import dev.grapevine.protocol.leases.LeaseEffect;
+import dev.grapevine.protocol.rumor.Strategy;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Input.Confirm.What;
 import dev.grapevine.protocol.step.Lifecycle;
@@ -91,7 +92,7 @@ public record LeaseNodeAdapter(
         return Duration.ofNanos(ContentionDelay.of(
                 ClaimKey.ownerOf(self().origin()),
                 members().size(),
-                node.config().settings().rumors().strategy()));
+                node.config().settings().rumors().strategy().equals(Strategy.TREES)));
     }
 
     @Override
