@@ -23,6 +23,8 @@ import dev.grapevine.queue.QueueAdmin;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
+import dev.grapevine.replicated.AtomicMap;
+import dev.grapevine.replicated.AtomicMapOptions;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.KeyedCounters;
@@ -39,6 +41,7 @@ import dev.grapevine.request.Service;
 import dev.grapevine.runtime.call.CallRuntime;
 import dev.grapevine.runtime.lease.LeaseRuntime;
 import dev.grapevine.runtime.limit.BucketRuntime;
+import dev.grapevine.runtime.node.AtomicMapRegistry;
 import dev.grapevine.runtime.node.BackupWriter;
 import dev.grapevine.runtime.node.BucketNodeAdapter;
 import dev.grapevine.runtime.node.DataTypeFactory;
@@ -89,6 +92,7 @@ final class DefaultGrapevine implements Grapevine {
     private final DataTypeFactory dataTypes;
     private final StoreDropper dropper;
     private final LeaseRuntime leases;
+    private final AtomicMapRegistry atomicMaps;
     private final BucketRuntime buckets;
     private final NodeJoiner joiner;
     private final NodeShutdown shutdown;
@@ -109,10 +113,11 @@ final class DefaultGrapevine implements Grapevine {
         this.dataTypes = new DataTypeFactory(node);
         this.dropper = new StoreDropper(views.stores(), node.ingress());
         this.leases = new LeaseRuntime(new LeaseNodeAdapter(node, dataTypes, this::announced));
+        this.atomicMaps = new AtomicMapRegistry(node, dataTypes, leases);
         this.joiner = new NodeJoiner(node);
         this.buckets = new BucketRuntime(
                 new BucketNodeAdapter(node, Mono.defer(this::synced)), config.rateLimitMemory(), node.observer());
-        this.shutdown = new NodeShutdown(node, leases, buckets);
+        this.shutdown = new NodeShutdown(node, leases, atomicMaps, buckets);
         this.binder = new NodeBinder(node, shutdown);
     }
 
@@ -157,7 +162,7 @@ final class DefaultGrapevine implements Grapevine {
 
     @Override
     public Mono<Void> bind() {
-        return binder.bind();
+        return binder.bind().doOnSuccess(bound -> atomicMaps.start());
     }
 
     @Override
@@ -310,11 +315,21 @@ final class DefaultGrapevine implements Grapevine {
 
     @Override
     public Leases leases(Replicas rule) {
+        return leases.leases(checked(rule));
+    }
+
+    @Override
+    public <K, V> AtomicMap<K, V> atomicMap(
+            String name, Codec<K> keys, Codec<V> values, Replicas rule, AtomicMapOptions options) {
+        return atomicMaps.open(name, keys, values, checked(rule), options);
+    }
+
+    private Replicas checked(Replicas rule) {
         if (rule.needsExpected() && config.expectedMembers() == 0) {
             throw new IllegalStateException(
                     "Cannot compute " + rule + ": expectedMembers (grapevine.expected-members) is not set");
         }
-        return leases.leases(rule);
+        return rule;
     }
 
     @Override

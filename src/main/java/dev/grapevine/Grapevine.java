@@ -1,6 +1,7 @@
 package dev.grapevine;
 
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.Codecs;
 import dev.grapevine.lease.HeldLease;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.limit.BucketStore;
@@ -19,6 +20,8 @@ import dev.grapevine.queue.QueueAdmin;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
+import dev.grapevine.replicated.AtomicMap;
+import dev.grapevine.replicated.AtomicMapOptions;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.KeyedCounters;
@@ -734,6 +737,73 @@ public interface Grapevine extends AutoCloseable {
      */
     default ReplicatedCounter counter(String name) {
         throw new UnsupportedOperationException(getClass().getName() + " does not support counters");
+    }
+
+    /**
+     * Opens an atomic map with string keys, as {@link #atomicMap(String, Codec, Codec, Replicas, AtomicMapOptions)} does.
+     *
+     * @param name the name
+     * @param values the codec for the values
+     * @param rule who decides a call
+     * @param <V> the value type
+     * @return the map
+     * @since 0.9.0
+     */
+    default <V> AtomicMap<String, V> atomicMap(String name, Codec<V> values, Replicas rule) {
+        return atomicMap(name, values, rule, AtomicMapOptions.defaults());
+    }
+
+    /**
+     * Opens an atomic map with string keys and options.
+     *
+     * @param name the name
+     * @param values the codec for the values
+     * @param rule who decides a call
+     * @param options the options of this handle
+     * @param <V> the value type
+     * @return the map
+     * @since 0.9.0
+     */
+    default <V> AtomicMap<String, V> atomicMap(String name, Codec<V> values, Replicas rule, AtomicMapOptions options) {
+        return atomicMap(name, Codecs.utf8(), values, rule, options);
+    }
+
+    /**
+     * Opens an atomic map with a codec for its keys.
+     *
+     * @param name the name
+     * @param keys the codec for the keys
+     * @param values the codec for the values
+     * @param rule who decides a call
+     * @param <K> the key type
+     * @param <V> the value type
+     * @return the map
+     * @since 0.9.0
+     */
+    default <K, V> AtomicMap<K, V> atomicMap(String name, Codec<K> keys, Codec<V> values, Replicas rule) {
+        return atomicMap(name, keys, values, rule, AtomicMapOptions.defaults());
+    }
+
+    /**
+     * Opens a map whose calls are atomic across the cluster. Open it when the application starts, with the same rule on
+     * all members: only members that have opened it free the memory of its removed and expired keys.
+     *
+     * @param name the name, as for {@link #map(String, Codec, Codec)}
+     * @param keys the codec for the keys
+     * @param values the codec for the values
+     * @param rule {@link Replicas#majority()}, under which each key is linearizable, or {@link Replicas#all()}, under
+     *     which a single member suffices and each side of a partition continues on its own
+     * @param options the options of this handle
+     * @param <K> the key type
+     * @param <V> the value type
+     * @return the map
+     * @throws IllegalArgumentException for any other rule, or if the name is open with another type, value codec or rule
+     * @throws IllegalStateException for a majority, if {@code expectedMembers} is not set
+     * @since 0.9.0
+     */
+    default <K, V> AtomicMap<K, V> atomicMap(
+            String name, Codec<K> keys, Codec<V> values, Replicas rule, AtomicMapOptions options) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support atomic maps");
     }
 
     /**

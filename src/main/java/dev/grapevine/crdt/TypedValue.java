@@ -30,6 +30,9 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
     /** The type number of a counter. */
     public static final int COUNTER = 4;
 
+    /** The type number of an atomic map. */
+    public static final int ATOMIC_MAP = 8;
+
     private static final String MARK = "\u0001";
 
     private static final int EXPIRES = 1;

@@ -1,6 +1,7 @@
 package dev.grapevine.lease;
 
 import dev.grapevine.membership.Member;
+import dev.grapevine.replicated.Replicas;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -258,5 +259,15 @@ public interface Leases {
      */
     default Leases withReleaseDelay(Duration releaseDelay) {
         throw new UnsupportedOperationException(getClass().getName() + " does not support withReleaseDelay");
+    }
+
+    /**
+     * Returns the rule of these leases. Under Spring it follows from the properties, and suits an atomic map too.
+     *
+     * @return {@link Replicas#majority()} or {@link Replicas#all()}
+     * @since 0.9.0
+     */
+    default Replicas rule() {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support rule");
     }
 }

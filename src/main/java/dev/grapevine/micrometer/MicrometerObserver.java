@@ -110,6 +110,8 @@ import org.jspecify.annotations.Nullable;
  *   <tr><td>{@code grapevine.jobs.running}, {@code grapevine.jobs.stored.bytes}, {@code grapevine.jobs.oldest.age}</td>
  *     <td>gauges: those at a worker, their size, and seconds since the oldest waiting one became due</td><td>{@code queue}</td></tr>
  *   <tr><td>{@code grapevine.jobs.retries}, {@code .dead.letters}</td><td>counters</td><td>{@code queue}</td></tr>
+ *   <tr><td>{@code grapevine.atomic.calls}</td><td>timer</td><td>{@code map}; {@code outcome}: the values of {@link CallOutcome}</td></tr>
+ *   <tr><td>{@code grapevine.atomic.conflicts}</td><td>counter, rounds lost to another member</td><td>{@code map}</td></tr>
  *   <tr><td>{@code grapevine.limits.attempts}</td><td>counter</td><td>{@code limiter}; {@code outcome}: granted, refused</td></tr>
  *   <tr><td>{@code grapevine.limits.evictions}</td><td>counter, buckets evicted while in use</td><td></td></tr>
  *   <tr><td>{@code grapevine.dropped}</td><td>counter</td><td>{@code reason}: outbox_full, lagging, no_link;
@@ -123,7 +125,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only {@code grapevine.links.unhealthy} identifies members. Every other tag value is registered at zero when a
  * registry is bound. The first topics, up to a limit, are tagged by name. Further topics are tagged {@code other},
- * as is a topic of that name. Services, queues and limiters each have the same limit.
+ * as is a topic of that name. Services, queues, limiters and atomic maps each have the same limit.
  *
  * <p>As usual in Micrometer, a registry references this observer weakly; the node keeps it reachable. Nodes that share
  * a registry need distinguishing tags. This class is thread-safe.
@@ -145,6 +147,7 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     private final MetersByName<OutcomeTimers> services;
     private final MetersByName<QueueMeters> queues;
     private final MetersByName<LimiterMeters> limiters;
+    private final MetersByName<AtomicMapMeters> atomicMaps;
     private final LongAdder bucketEvictions = new LongAdder();
     private final EnumCounters<MemberStatus> departures;
     private final EnumCounters<ProtocolEvent> probes;
@@ -190,6 +193,7 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
                 () -> new OutcomeTimers("grapevine.requests", "Time from making a request until it ends"));
         this.queues = new MetersByName<>(this.tags, "queue", maxTopics, QueueMeters::new);
         this.limiters = new MetersByName<>(this.tags, "limiter", maxTopics, LimiterMeters::new);
+        this.atomicMaps = new MetersByName<>(this.tags, "map", maxTopics, AtomicMapMeters::new);
         this.tls = new TlsMeters(this.tags);
         this.storage = new StorageMeters(this.tags);
         this.departures = new EnumCounters<>(
@@ -258,6 +262,7 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
         services.bindTo(registry);
         queues.bindTo(registry);
         limiters.bindTo(registry);
+        atomicMaps.bindTo(registry);
         FunctionCounter.builder("grapevine.limits.evictions", bucketEvictions, LongAdder::sum)
                 .tags(tags)
                 .description("Buckets that were evicted while in use")
@@ -447,6 +452,16 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     @Override
     public void requestEnded(String service, CallOutcome outcome, long nanos) {
         services.of(service).record(outcome, nanos);
+    }
+
+    @Override
+    public void atomicCallEnded(String map, CallOutcome outcome, long nanos) {
+        atomicMaps.of(map).calls.record(outcome, nanos);
+    }
+
+    @Override
+    public void atomicConflict(String map) {
+        atomicMaps.of(map).conflicts.increment();
     }
 
     @Override

@@ -170,6 +170,16 @@ final class CompositeObserver implements GrapevineObserver {
     }
 
     @Override
+    public void atomicCallEnded(String map, CallOutcome outcome, long nanos) {
+        each(observer -> observer.atomicCallEnded(map, outcome, nanos));
+    }
+
+    @Override
+    public void atomicConflict(String map) {
+        each(observer -> observer.atomicConflict(map));
+    }
+
+    @Override
     public void permitsRequested(String limiter, boolean isGranted) {
         each(observer -> observer.permitsRequested(limiter, isGranted));
     }

@@ -217,6 +217,23 @@ public interface GrapevineObserver {
     default void requestEnded(String service, CallOutcome outcome, long nanos) {}
 
     /**
+     * Called when a call that this member made on an atomic map has ended.
+     *
+     * @param map the map's name
+     * @param outcome {@code NO_RESPONDER} if the call failed without effect, {@code UNKNOWN} if it may have taken effect,
+     *     and {@code REMOTE_FAILURE} if its function, its codec or a limit on the value refused it
+     * @param nanos the time since the call was made, in nanoseconds
+     */
+    default void atomicCallEnded(String map, CallOutcome outcome, long nanos) {}
+
+    /**
+     * Called when this member has lost a round for a key of an atomic map to another, and will try again.
+     *
+     * @param map the map's name
+     */
+    default void atomicConflict(String map) {}
+
+    /**
      * Called when a rate limiter has answered an attempt of this member.
      *
      * @param limiter the limiter's name

@@ -95,7 +95,8 @@ final class ArchitectureRules {
             "conduct",
             "calls",
             "jobs",
-            "leases");
+            "leases",
+            "atomic");
 
     /** Cores whose settings users reach by a package that is named after the algorithm. */
     private static final Map<String, String> SETTINGS =
@@ -326,6 +327,8 @@ final class ArchitectureRules {
                         within("spring"))
                 .and()
                 .doNotHaveFullyQualifiedName(root + ".runtime.node.NodeBinder")
+                .and()
+                .doNotHaveFullyQualifiedName(root + ".runtime.node.AtomicLoop")
                 .and()
                 .doNotHaveFullyQualifiedName(root + ".runtime.store.LeasedReader")
                 .and()

@@ -10,6 +10,7 @@ import dev.grapevine.lease.ScheduledRun;
 import dev.grapevine.lease.TaskOptions;
 import dev.grapevine.membership.Member;
 import dev.grapevine.replicated.MapOptions;
+import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.runtime.lease.LeaseName.Kind;
 import java.time.Duration;
@@ -46,6 +47,11 @@ record DefaultLeases(LeaseRuntime runtime, LeaseNode node, LeaseOptions options)
 
     LeaseRequest request(LeaseName id, @Nullable Duration wait) {
         return new LeaseRequest(node, id, options, wait);
+    }
+
+    @Override
+    public Replicas rule() {
+        return options.rule();
     }
 
     @Override

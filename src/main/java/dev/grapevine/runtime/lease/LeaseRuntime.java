@@ -219,7 +219,7 @@ public final class LeaseRuntime {
     }
 
     /** Members that have left ask each other only for a majority of several. Otherwise only the last one may acquire. */
-    private boolean isOrphaned(Replicas rule) {
+    public boolean isOrphaned(Replicas rule) {
         return hasLeftPeers && node.members().isEmpty() && !(rule.needsExpected() && node.expectedMembers() > 1);
     }
 

@@ -84,8 +84,7 @@ public final class DataTypeFactory {
                 node.views().stores().tracker());
     }
 
-    private <K, V> MapView<K, V> open(
-            StoreType type, String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
+    <K, V> MapView<K, V> open(StoreType type, String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
         HandleRegistry.checkName("topic or map", name);
         boolean isOpen = node.views().stores().isOpened(type.store(name));
         MapView<K, V> map = node.handles().open(type, name, keys, values, options);

@@ -51,6 +51,7 @@ public final class NodeShutdown {
     private final Lifecycle lifecycle;
     private final CallRuntime calls;
     private final LeaseRuntime leases;
+    private final AtomicMapRegistry atomicMaps;
     private final BucketRuntime buckets;
     private final ShutdownTimeouts timeouts;
     private final ShutdownSummary summary = new ShutdownSummary();
@@ -74,12 +75,13 @@ public final class NodeShutdown {
     /** Whether code on a user thread has subscribed to the stop, so that a topic handler may be waiting for it. */
     private volatile boolean isAwaitedByUser;
 
-    public NodeShutdown(NodeComponents node, LeaseRuntime leases, BucketRuntime buckets) {
+    public NodeShutdown(NodeComponents node, LeaseRuntime leases, AtomicMapRegistry atomicMaps, BucketRuntime buckets) {
         this.node = node;
         this.status = node.status();
         this.lifecycle = status.lifecycle();
         this.calls = node.calls();
         this.leases = leases;
+        this.atomicMaps = atomicMaps;
         this.buckets = buckets;
         this.timeouts = node.config().shutdown();
     }
@@ -192,7 +194,7 @@ public final class NodeShutdown {
         boolean hasTime = drainEnd > spent;
         return drainCalls()
                 .then(Mono.defer(this::drainSubscribers).subscribeOn(eventLoop()))
-                .then(awaitWork(leases::isDrained)) // last, because handlers take leases
+                .then(awaitWork(this::areClusterCallsDrained)) // last, because handlers take leases
                 .doOnSuccess(none -> {
                     if (hasTime && elapsed() >= drainEnd) {
                         log.warn(
@@ -203,6 +205,10 @@ public final class NodeShutdown {
                                 timeouts.drain() / 1_000_000);
                     }
                 });
+    }
+
+    private boolean areClusterCallsDrained() {
+        return leases.isDrained() && atomicMaps.isIdle();
     }
 
     private Mono<Void> drainCalls() {
@@ -224,7 +230,8 @@ public final class NodeShutdown {
     private Mono<Void> handOver() {
         PeerLinks links = bound().links();
         return Flux.concat(
-                        awaitWork(() -> calls.jobs().isIdle() && leases.isDrained()), // those begun since the drain
+                        awaitWork(
+                                () -> calls.jobs().isIdle() && areClusterCallsDrained()), // those begun since the drain
                         Mono.defer(this::releaseWork),
                         Mono.defer(() -> awaitEnd(
                                         logged("send pending events", hook.work()), Cutoff.RELEASE, eventLoop()))
@@ -302,6 +309,7 @@ public final class NodeShutdown {
 
     private void endCalls() {
         logged("end the leases", leases::stop);
+        logged("end the calls on atomic maps", atomicMaps::stop);
         logged("end pending calls", node.ingress()::close);
         logged("end requests and jobs", calls::close);
         logged("end rate limits", buckets::close);

@@ -13,7 +13,8 @@ public enum StoreType {
     COUNTER(TypedValue.COUNTER, "counter", "a counter"),
     REGISTER(5, "register", "a register"),
     PRESENCE(6, "presence", "a presence"),
-    KEYED_COUNTERS(7, "counters", "keyed counters");
+    KEYED_COUNTERS(7, "counters", "keyed counters"),
+    ATOMIC_MAP(TypedValue.ATOMIC_MAP, "atomic", "an atomic map");
 
     private final int number;
     private final String label;

@@ -117,7 +117,7 @@ record ValueDecoder<V>(
         return decode(codec, bytes, LENIENT);
     }
 
-    private <T> @Nullable T decode(Codec<T> codec, Bytes bytes, Consumer<Throwable> onFailure) {
+    <T> @Nullable T decode(Codec<T> codec, Bytes bytes, Consumer<Throwable> onFailure) {
         try {
             return Objects.requireNonNull(codec.decode(bytes), "The codec returned null");
         } catch (Throwable error) {

@@ -21,6 +21,8 @@ import dev.grapevine.queue.QueueAdmin;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
+import dev.grapevine.replicated.AtomicMap;
+import dev.grapevine.replicated.AtomicMapOptions;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.KeyedCounters;
@@ -348,6 +350,12 @@ public final class RestartableGrapevine implements Grapevine {
     @Override
     public <K, V> ReplicatedMap<K, V> map(String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
         return new RestartableMap<>(open(now -> now.map(name, keys, values, options)));
+    }
+
+    @Override
+    public <K, V> AtomicMap<K, V> atomicMap(
+            String name, Codec<K> keys, Codec<V> values, Replicas rule, AtomicMapOptions options) {
+        return new RestartableAtomicMap<>(open(now -> now.atomicMap(name, keys, values, rule, options)));
     }
 
     @Override

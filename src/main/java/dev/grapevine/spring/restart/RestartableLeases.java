@@ -6,6 +6,7 @@ import dev.grapevine.lease.Schedule;
 import dev.grapevine.lease.ScheduledRun;
 import dev.grapevine.lease.TaskOptions;
 import dev.grapevine.membership.Member;
+import dev.grapevine.replicated.Replicas;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -17,6 +18,11 @@ import reactor.core.publisher.Mono;
 
 /** Leases that forward to the application's current node. */
 record RestartableLeases(NodeScoped<Leases> leases) implements Leases {
+
+    @Override
+    public Replicas rule() {
+        return leases.get().rule();
+    }
 
     @Override
     public <T> Flux<T> lead(String name, Function<? super Lease, ? extends Publisher<? extends T>> work) {

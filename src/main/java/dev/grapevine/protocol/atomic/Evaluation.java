@@ -1,0 +1,41 @@
+package dev.grapevine.protocol.atomic;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.protocol.atomic.AtomicCall.Result;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Applies a batch of calls to a value, in order. It shares no mutable state with the core while it runs. */
+public final class Evaluation {
+
+    final Bytes key;
+    final List<AtomicCall> calls;
+    final Map<AtomicCall, Result> results = new LinkedHashMap<>();
+    private final long wallMillis;
+    AtomicValue value;
+
+    Evaluation(Bytes key, List<AtomicCall> calls, AtomicValue stored, long wallMillis) {
+        this.key = key;
+        this.calls = calls;
+        this.wallMillis = wallMillis;
+        // Expiry is proposed like a removal, so that a slower clock cannot bring the value back.
+        this.value = stored.expiresAt() <= wallMillis ? AtomicValue.ABSENT : stored;
+    }
+
+    boolean mayBlock() {
+        return calls.stream().anyMatch(call -> call.mayBlock);
+    }
+
+    public void run() {
+        for (AtomicCall call : calls) {
+            try {
+                AtomicValue written = call.operation.apply(value, wallMillis);
+                results.put(call, new Result(value, written, null));
+                value = written == null ? value : written;
+            } catch (Throwable error) { // it must not take the other calls with it
+                results.put(call, new Result(value, null, error));
+            }
+        }
+    }
+}

@@ -1,0 +1,271 @@
+package dev.grapevine.protocol.atomic;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.clock.Dot;
+import dev.grapevine.protocol.atomic.AtomicCall.Result;
+import dev.grapevine.protocol.atomic.AtomicEffect.Reason;
+import dev.grapevine.protocol.atomic.RegisterEntry.Ballot;
+import dev.grapevine.protocol.atomic.RegisterEntry.Promise;
+import dev.grapevine.protocol.atomic.RegisterEntry.Receipt;
+import dev.grapevine.protocol.step.Time;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the Paxos rounds for this member's calls on one key (Gafni and Lamport, "Disk Paxos", 2003; Rystsov, "CASPaxos",
+ * 2018). A round writes a promise, and then a proposal. An exchange follows each write, and the round is lost if its
+ * ballot then no longer leads the register.
+ *
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>A proposal supersedes only entries that were in the register when one of its round's exchanges began. A higher
+ *       round supersedes those too, so a proposal that is written after any pause removes nothing that still counts.
+ *   <li>A call is evaluated again only on a value whose receipt shows that it does not include the call.
+ *   <li>Only a removal that a quorum has confirmed is purged.
+ * </ul>
+ */
+final class Proposer {
+
+    /** What must happen before the next {@link #advance}. */
+    enum Wait {
+        EXCHANGE,
+        EVALUATION,
+        TIMER,
+        /** There are no calls left. */
+        NOTHING
+    }
+
+    private enum Phase {
+        IDLE,
+        /** Calls that write nothing wait for the confirmation of a settled register. */
+        VERIFYING,
+        PROMISING,
+        /** The first exchange brought new entries, which a second one confirms. */
+        CONFIRMING,
+        EVALUATING,
+        PROPOSING
+    }
+
+    private static final int MAX_BATCH = 256;
+
+    /** A stale replica costs one verification. Beyond that the key is busy, and a read takes a round like a write. */
+    private static final int MAX_VERIFICATIONS = 2;
+
+    final Bytes key;
+    long wakeAt;
+
+    private final AtomicCore core;
+    private final Set<AtomicCall> calls = new LinkedHashSet<>();
+
+    /** By serial, this member's proposals that a value may include, with the results of all calls that each includes. */
+    private final NavigableMap<Long, Map<AtomicCall, Result>> proposed = new TreeMap<>();
+
+    private Phase phase = Phase.IDLE;
+    private Ballot ballot = new Ballot(0, 0, 0);
+
+    /** The register that the round builds on. */
+    private Register basis = new Register(null);
+
+    private @Nullable Evaluation evaluation;
+    private boolean isEvaluated;
+    private @Nullable Ballot yieldedTo;
+    private int verifications;
+    private int losses;
+
+    Proposer(Bytes key, AtomicCore core) {
+        this.key = key;
+        this.core = core;
+    }
+
+    Set<AtomicCall> calls() {
+        return calls;
+    }
+
+    /** Accepts an evaluation that has run or that is given up, and returns whether this proposer was waiting for it. */
+    boolean evaluated(Evaluation ended) {
+        boolean isAwaited = ended.equals(evaluation) && !isEvaluated;
+        isEvaluated |= isAwaited;
+        return isAwaited;
+    }
+
+    /** Removes a call. Returns true if that ends the wait for an evaluation, whose function may never return. */
+    boolean remove(AtomicCall call) {
+        calls.remove(call);
+        Evaluation running = evaluation;
+        return running != null && !isEvaluated && running.calls.contains(call) && evaluated(running);
+    }
+
+    /** Abandons the round, whose exchange has failed. */
+    void restart() {
+        phase = Phase.IDLE;
+    }
+
+    Wait advance(Register current, Time now) {
+        if (!current.isReadable()) {
+            List.copyOf(calls).forEach(call -> core.fail(call, Reason.UNREADABLE));
+        }
+        if (calls.isEmpty() || phase == Phase.IDLE) {
+            return begin(current, now);
+        } else if (phase == Phase.VERIFYING) {
+            return verified(current, now);
+        } else if (!current.isLedBy(ballot)) {
+            losses++;
+            core.emit(new AtomicEffect.Conflict());
+            return yieldTo(current, now);
+        } else if (phase == Phase.PROPOSING) {
+            if (current.hasProposal(ballot)) { // otherwise the store has refused the write
+                complete(Objects.requireNonNull(proposed.get(ballot.serial())));
+            }
+            return begin(current, now);
+        } else if (phase == Phase.PROMISING) {
+            boolean isConfirmed = basis.dots().containsAll(current.dots(other -> !other.equals(ballot)));
+            basis = current;
+            phase = Phase.CONFIRMING;
+            return isConfirmed ? evaluate(now) : Wait.EXCHANGE;
+        }
+        // A call that has failed in the meantime was reported as having no effect.
+        Evaluation result = phase == Phase.EVALUATING ? evaluation : null;
+        return result == null || result.calls.stream().anyMatch(call -> call.hasEnded)
+                ? evaluate(now)
+                : propose(result);
+    }
+
+    private Wait begin(Register current, Time now) {
+        phase = Phase.IDLE;
+        List<Dot> abandoned = current.dots(other -> other.proposer() == core.self && !current.hasProposal(other));
+        if (calls.isEmpty()) {
+            if (!abandoned.isEmpty()) {
+                core.emit(new AtomicEffect.Write(key, null, abandoned));
+            }
+            return Wait.NOTHING;
+        }
+        if (proposed.isEmpty()
+                && verifications < MAX_VERIFICATIONS
+                && current.isSettled()
+                && writesNothing(current, now)) {
+            verifications++;
+            basis = current;
+            phase = Phase.VERIFYING;
+            return Wait.EXCHANGE;
+        }
+        boolean isContended = losses > 0 || yieldedTo != null;
+        Ballot highest = current.highest();
+        if (holdOf(current) > 0
+                && highest != null
+                && !highest.equals(yieldedTo)
+                && (isContended || !current.hasProposal(highest))) {
+            return yieldTo(current, now);
+        }
+        // The longer a call has waited, the further its ballot leaps, or a busy rival would stay ahead of it.
+        long waited = isContended ? now.nanos() - calls.iterator().next().submittedAt : 0;
+        long number = (highest == null ? 0 : highest.number()) + 1 + TimeUnit.NANOSECONDS.toMicros(waited);
+        int holdMicros = isContended ? (int) TimeUnit.NANOSECONDS.toMicros(core.backoff(losses)) : 0;
+        ballot = new Ballot(number, core.self, core.nextSerial());
+        basis = current;
+        phase = Phase.PROMISING;
+        core.emit(new AtomicEffect.Write(key, new Promise(ballot, holdMicros).encode(), abandoned));
+        return Wait.EXCHANGE;
+    }
+
+    private boolean writesNothing(Register current, Time now) {
+        Evaluation trial = new Evaluation(key, batch(Map.of()), current.value(), now.wallMillis());
+        if (trial.mayBlock()) {
+            return false;
+        }
+        trial.run();
+        evaluation = trial;
+        isEvaluated = true;
+        return trial.value.equals(current.value());
+    }
+
+    /** The exchange has repeated the second phase of the register's round, or shown that the key has none. */
+    private Wait verified(Register current, Time now) {
+        if (current.dots().equals(basis.dots())) {
+            complete(Objects.requireNonNull(evaluation).results);
+            if (calls.isEmpty() && current.value().bytes() == null && current.isPastRetention(now.wallMillis())) {
+                core.emit(new AtomicEffect.Write(key, null, List.copyOf(current.dots())));
+            }
+        }
+        return begin(current, now);
+    }
+
+    /** Returns the nanoseconds for which the leading round of another member asks not to be disturbed. */
+    private long holdOf(Register current) {
+        Ballot highest = current.highest();
+        Promise rival = highest == null || highest.proposer() == core.self ? null : current.promise(highest);
+        return rival == null ? 0 : Math.min(TimeUnit.MICROSECONDS.toNanos(rival.holdMicros()), core.maxBackoff());
+    }
+
+    private Wait yieldTo(Register current, Time now) {
+        phase = Phase.IDLE;
+        yieldedTo = current.highest();
+        wakeAt = now.nanos() + holdOf(current) + core.jitter(losses);
+        return Wait.TIMER;
+    }
+
+    private Wait evaluate(Time now) {
+        Evaluation next = new Evaluation(key, batch(adopted()), basis.value(), now.wallMillis());
+        evaluation = next;
+        phase = Phase.EVALUATING;
+        isEvaluated = !next.mayBlock();
+        if (!isEvaluated) {
+            core.emit(new AtomicEffect.Evaluate(next));
+            return Wait.EVALUATION;
+        }
+        next.run();
+        return propose(next);
+    }
+
+    private List<AtomicCall> batch(Map<AtomicCall, Result> adopted) {
+        return calls.stream()
+                .filter(call -> !adopted.containsKey(call))
+                .limit(MAX_BATCH)
+                .toList();
+    }
+
+    /** Returns the calls that the basis already includes. If it cannot tell, the calls in doubt fail. */
+    private Map<AtomicCall, Result> adopted() {
+        proposed.values().removeIf(results -> results.keySet().stream().allMatch(call -> call.hasEnded));
+        if (proposed.isEmpty()) {
+            return Map.of();
+        }
+        Receipt receipt = basis.receipt(core.self);
+        if (receipt != null && receipt.since() <= proposed.firstKey()) {
+            return proposed.getOrDefault(receipt.applied(), Map.of());
+        }
+        proposed.clear();
+        List.copyOf(calls).stream().filter(call -> call.isProposed).forEach(call -> core.fail(call, Reason.NO_RECEIPT));
+        return Map.of();
+    }
+
+    private Wait propose(Evaluation result) {
+        Map<AtomicCall, Result> included = new LinkedHashMap<>(adopted());
+        included.putAll(result.results);
+        included.forEach((call, outcome) -> call.isProposed |= outcome.written() != null);
+        proposed.put(ballot.serial(), included);
+        Bytes proposal = basis.successor(ballot, result.value, core.isPresent, core.maxEntryBytes - key.length())
+                .encode();
+        core.emit(new AtomicEffect.Write(key, proposal, basis.dots(other -> other.compareTo(ballot) < 0)));
+        phase = Phase.PROPOSING;
+        return Wait.EXCHANGE;
+    }
+
+    /** The other proposals can no longer be adopted, so the calls that only they include have had no effect yet. */
+    private void complete(Map<AtomicCall, Result> results) {
+        results.forEach(core::complete);
+        proposed.values().forEach(lost -> lost.keySet().forEach(call -> call.isProposed = false));
+        proposed.clear();
+        yieldedTo = null;
+        verifications = 0;
+        losses = 0;
+    }
+}

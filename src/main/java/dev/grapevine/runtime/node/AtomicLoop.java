@@ -1,0 +1,256 @@
+package dev.grapevine.runtime.node;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.internal.LogSanitizer;
+import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.atomic.AtomicCall;
+import dev.grapevine.protocol.atomic.AtomicCall.Operation;
+import dev.grapevine.protocol.atomic.AtomicCall.Result;
+import dev.grapevine.protocol.atomic.AtomicCore;
+import dev.grapevine.protocol.atomic.AtomicEffect;
+import dev.grapevine.protocol.atomic.AtomicEffect.Reason;
+import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Input.Confirm.What;
+import dev.grapevine.protocol.step.Time;
+import dev.grapevine.replicated.AtomicCallException;
+import dev.grapevine.replicated.NotConfirmedException;
+import dev.grapevine.replicated.Replicas;
+import dev.grapevine.request.CallOutcome;
+import dev.grapevine.runtime.store.StoreType;
+import dev.grapevine.runtime.store.StoreView;
+import dev.grapevine.runtime.support.StoppedErrors;
+import dev.grapevine.runtime.support.TaskDispatcher;
+import dev.grapevine.runtime.support.TurnScheduler;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.MonoSink;
+
+/** Runs the {@link AtomicCore} of one map in turns on a bound node's event loop, and applies its effects. */
+@NullMarked
+final class AtomicLoop {
+
+    /** The limit for the calls in flight: 65,536 small ones, or 64 MiB. */
+    private static final long MAX_WEIGHT = 64 << 20;
+
+    private static final int MIN_CALL_WEIGHT = 1024;
+
+    private final class PendingCall extends AtomicCall {
+        final MonoSink<Result> sink;
+        final int weight;
+        final long start = now().nanos();
+
+        PendingCall(Bytes key, int length, boolean mayBlock, Operation operation, MonoSink<Result> sink) {
+            super(key, operation, mayBlock);
+            this.sink = sink;
+            this.weight = Math.max(MIN_CALL_WEIGHT, key.length() + length);
+        }
+    }
+
+    private final NodeComponents node;
+    private final BoundResources bound;
+    private final String name;
+    private final String store;
+    private final StoreView view;
+    private final Replicas rule;
+    private final BooleanSupplier isOrphaned;
+    private final AtomicCore core;
+    private final TurnScheduler turns;
+    private final TaskDispatcher users;
+    private final Queue<Consumer<Time>> inputs = new ConcurrentLinkedQueue<>();
+    private final AtomicLong weight = new AtomicLong();
+    private volatile boolean isStopped;
+    private @Nullable Throwable exchangeFailure;
+    private List<Member> members = List.of();
+    private Set<Long> proposers = Set.of();
+
+    AtomicLoop(NodeComponents node, BoundResources bound, String name, Replicas rule, BooleanSupplier isOrphaned) {
+        this.node = node;
+        this.bound = bound;
+        this.name = name;
+        this.store = StoreType.ATOMIC_MAP.store(name);
+        this.view = node.views().stores().of(store);
+        this.rule = rule;
+        this.isOrphaned = isOrphaned;
+        this.core = new AtomicCore(
+                node.self().member().origin(),
+                this::isPresent,
+                node.ingress().maxEntryBytes(),
+                node.config().environment().random(),
+                now());
+        this.turns =
+                new TurnScheduler(bound.scheduler(), node.config().environment().nanos(), this::turn);
+        this.users = new TaskDispatcher(node.calls().threads(), Integer.MAX_VALUE);
+    }
+
+    /** Starts the timer for sweeps. Thread-safe. */
+    void start() {
+        turns.wake();
+    }
+
+    /** Thread-safe. */
+    Mono<Result> submit(Bytes key, int length, boolean mayBlock, Operation operation) {
+        return Mono.create(sink -> {
+            PendingCall call = new PendingCall(key, length, mayBlock, operation, sink);
+            if (weight.addAndGet(call.weight) > MAX_WEIGHT) {
+                ended(call, CallOutcome.NO_RESPONDER);
+                sink.error(failure(name, "this member has 65,536 calls or 64 MiB in flight on the map", false, null));
+                return;
+            }
+            post(now -> core.submit(call, now));
+            sink.onCancel(() -> post(now -> core.fail(call, Reason.CANCELLED)));
+        });
+    }
+
+    boolean isIdle() {
+        return weight.get() == 0;
+    }
+
+    private void post(Consumer<Time> input) {
+        inputs.add(input);
+        if (isStopped) {
+            stop();
+        } else {
+            turns.wake();
+        }
+    }
+
+    /** Fails all calls. Runs on the event loop first, and then on any thread that brings another input. */
+    void stop() {
+        isStopped = true;
+        turns.stopTimer();
+        synchronized (this) {
+            takeInputs(now());
+            core.stop().forEach(this::signal);
+        }
+        users.flush();
+    }
+
+    private void takeInputs(Time now) {
+        for (Consumer<Time> input = inputs.poll(); input != null; input = inputs.poll()) {
+            input.accept(now);
+        }
+    }
+
+    private void turn() {
+        if (isStopped || !node.ingress().acceptsWrites()) {
+            stop();
+            return;
+        }
+        Time now = now();
+        takeInputs(now);
+        List<AtomicEffect> effects = core.step(view.entries(), now);
+        bound.links().corked(() -> write(effects));
+        effects.forEach(this::signal);
+        users.flush();
+        turns.wakeAfter(now.nanos(), core.untilStep(now));
+    }
+
+    private void write(List<AtomicEffect> effects) {
+        List<Input.Write> writes = new ArrayList<>();
+        for (AtomicEffect effect : effects) {
+            if (effect instanceof AtomicEffect.Write write) {
+                writes.add(new Input.Write(store, write.key(), write.entry(), write.superseded()));
+            }
+        }
+        if (!writes.isEmpty()) {
+            node.commands().accept(new Input.Writes(store, writes));
+        }
+        if (effects.stream().anyMatch(AtomicEffect.Exchange.class::isInstance)) {
+            node.views()
+                    .confirmations()
+                    .await(store, rule, AtomicCore.TIMEOUT, What.WRITTEN_THEN_READ)
+                    .subscribe(null, this::exchanged, () -> exchanged(orphanFailure()));
+        }
+    }
+
+    /** Two members that have left could each confirm their calls alone. */
+    private @Nullable Throwable orphanFailure() {
+        return isOrphaned.getAsBoolean()
+                ? new IllegalStateException("This member has left the cluster, and no other remains")
+                : null;
+    }
+
+    private void exchanged(@Nullable Throwable error) {
+        exchangeFailure = error;
+        post(now -> core.exchanged(error == null, now));
+    }
+
+    private void signal(AtomicEffect effect) {
+        if (effect instanceof AtomicEffect.Evaluate evaluate) {
+            users.add(() -> {
+                evaluate.evaluation().run();
+                post(now -> core.evaluated(evaluate.evaluation()));
+            });
+        } else if (effect instanceof AtomicEffect.Conflict) {
+            node.observer().atomicConflict(name);
+        } else if (effect instanceof AtomicEffect.Completed done && done.call() instanceof PendingCall call) {
+            Throwable error = done.result().error();
+            ended(call, error == null ? CallOutcome.SUCCESS : CallOutcome.REMOTE_FAILURE);
+            users.add(error == null ? () -> call.sink.success(done.result()) : () -> call.sink.error(error));
+        } else if (effect instanceof AtomicEffect.Failed failed && failed.call() instanceof PendingCall call) {
+            if (failed.reason() == Reason.CANCELLED) {
+                ended(call, CallOutcome.CANCELLED);
+                return;
+            }
+            ended(call, failed.mayHaveTakenEffect() ? CallOutcome.UNKNOWN : CallOutcome.NO_RESPONDER);
+            Throwable cause = failed.reason() == Reason.UNCONFIRMED ? exchangeFailure : null;
+            String reason = describe(failed.reason(), cause);
+            users.add(() -> call.sink.error(failure(name, reason, failed.mayHaveTakenEffect(), cause)));
+        }
+    }
+
+    private void ended(PendingCall call, CallOutcome outcome) {
+        weight.addAndGet(-call.weight);
+        node.observer().atomicCallEnded(name, outcome, now().nanos() - call.start);
+    }
+
+    private String describe(Reason reason, @Nullable Throwable cause) {
+        Throwable specific = cause instanceof NotConfirmedException ? cause.getCause() : cause;
+        if (specific != null) {
+            return String.valueOf(specific.getMessage());
+        }
+        return switch (reason) {
+            case TIMEOUT, UNCONFIRMED ->
+                rule + " did not decide it within " + AtomicCore.TIMEOUT.toSeconds() + " s. "
+                        + node.views()
+                                .quorum()
+                                .explainNoMajority(
+                                        node.views().members().members().size());
+            case NO_RECEIPT -> "the key was purged or changed by many members while this one was paused or cut off";
+            case UNREADABLE -> "the key was written by a newer version of Grapevine, or as another data type";
+            case CANCELLED, STOPPED -> StoppedErrors.MESSAGE;
+        };
+    }
+
+    static AtomicCallException failure(String name, String reason, boolean isInDoubt, @Nullable Throwable cause) {
+        String summary = isInDoubt ? "' failed, and may have taken effect: " : "' failed without effect: ";
+        return new AtomicCallException(
+                "A call on atomic map '" + LogSanitizer.sanitize(name) + summary + reason, isInDoubt, cause);
+    }
+
+    @SuppressWarnings("ReferenceEquality") // views are immutable
+    private boolean isPresent(long proposer) {
+        List<Member> current = node.views().members().members();
+        if (current != members) {
+            members = current;
+            proposers = current.stream()
+                    .map(member -> AtomicCore.proposerOf(member.origin()))
+                    .collect(Collectors.toSet());
+        }
+        return proposers.contains(proposer);
+    }
+
+    private Time now() {
+        return node.config().environment().now();
+    }
+}
