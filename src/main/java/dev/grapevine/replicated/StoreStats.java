@@ -13,8 +13,8 @@ public interface StoreStats {
     /**
      * Returns the data type, named after the method that opens it.
      *
-     * @return {@code map}, {@code set}, {@code flag}, {@code counter}, {@code counters}, {@code register} or
-     *     {@code presence}; {@code unknown} for a type of a newer version
+     * @return {@code map}, {@code set}, {@code flag}, {@code counter}, {@code counters}, {@code register},
+     *     {@code presence} or {@code atomic}; {@code unknown} for a type of a newer version
      */
     String type();
 
