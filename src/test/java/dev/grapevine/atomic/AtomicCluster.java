@@ -62,11 +62,4 @@ record AtomicCluster(SimulatedCluster cluster, Replicas rule) {
                 .mapToLong(StoreStats::entries)
                 .sum();
     }
-
-    long storedBytes(int member) {
-        return cluster.node(member).storeStats().stream()
-                .filter(stats -> stats.name().equals(NAME))
-                .mapToLong(StoreStats::bytes)
-                .sum();
-    }
 }

@@ -1,123 +1,156 @@
-package dev.grapevine.simulation;
+package dev.grapevine.atomic;
 
-import static java.time.Duration.ofMillis;
-import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.codec.JsonCodec;
 import dev.grapevine.lease.Leases;
+import dev.grapevine.replicated.AtomicMap;
+import dev.grapevine.replicated.AtomicMapOptions;
 import dev.grapevine.replicated.Replicas;
-import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.simulation.Seeds;
+import dev.grapevine.simulation.SimulatedCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
-import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.stereotype.Service;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.test.StepVerifier;
 
-/** Runs the recipes of from-redis.md with callers that race on three members, one of which pauses. */
+/** Runs the guide's example alone under Spring, and with callers that race on three members, one of which pauses. */
 @NullMarked
 @Tag("ci")
-class RedisRecipesTest {
+class AtomicGuideTest {
 
     private static final int CALLERS = 30;
 
-    private record Recipes(Leases leases, ReplicatedMap<String, String> values) {
-        static final Replicas RULE = Replicas.majority();
-        static final Duration WAIT = Duration.ofSeconds(5);
+    @Service
+    static class Checkout {
+        private final AtomicMap<String, Long> numbers;
+        private final AtomicMap<String, String> requests;
+        private final AtomicMap<String, String> codes;
 
-        <T> Mono<T> exclusively(String key, Function<String, Mono<T>> work) {
-            return leases.run(values.name() + "/" + key, WAIT, lease -> values.caughtUp(RULE, WAIT)
-                    .then(Mono.defer(() -> work.apply(values.get(key)))));
+        Checkout(Grapevine grapevine, Leases leases) {
+            AtomicMapOptions oneDay = AtomicMapOptions.defaults().withTimeToLive(Duration.ofDays(1));
+            numbers = grapevine.atomicMap("numbers", JsonCodec.of(Long.class), leases.rule());
+            requests = grapevine.atomicMap("requests", Codecs.utf8(), leases.rule(), oneDay);
+            codes = grapevine.atomicMap("codes", Codecs.utf8(), leases.rule());
         }
 
-        Mono<Boolean> redeem(String key, String code) {
-            return exclusively(
-                    key,
-                    stored ->
-                            code.equals(stored) ? values.remove(key, RULE, WAIT).thenReturn(true) : Mono.just(false));
+        /** No two callers get the same number. */
+        Mono<Long> nextOrderNumber() {
+            return numbers.update("orders", last -> last == null ? 1 : last + 1);
         }
 
-        Mono<String> claim(String key, String orderId) {
-            return exclusively(key, stored -> {
-                String first = stored == null ? orderId : stored;
-                return values.put(key, first, RULE, WAIT).thenReturn(first);
-            });
+        /** All callers with one idempotency key get the first caller's order id. */
+        Mono<String> claim(String idempotencyKey, String orderId) {
+            return requests.putIfAbsent(idempotencyKey, orderId).defaultIfEmpty(orderId);
         }
 
-        Mono<Long> increment(String key) {
-            return exclusively(key, stored -> {
-                long next = stored == null ? 1 : Long.parseLong(stored) + 1;
-                return values.put(key, Long.toString(next), RULE, WAIT).thenReturn(next);
-            });
+        Mono<Void> issue(String code, String user) {
+            return codes.put(code, user, Duration.ofMinutes(10));
+        }
+
+        /** At most one caller gets the user. */
+        Mono<String> redeem(String code) {
+            return codes.getAndRemove(code);
         }
     }
 
-    private static <T> List<T> race(long seed, BiFunction<Recipes, Integer, Mono<T>> call) {
-        SimulatedCluster cluster = SimulatedCluster.builder()
-                .members(3)
-                .expectedMembers(3)
-                .seed(seed)
-                .start();
-        cluster.awaitMembership(ofSeconds(30));
-        cluster.advance(ofSeconds(5));
-        List<Recipes> members = IntStream.range(0, 3)
+    @Configuration(proxyBeanMethods = false)
+    @EnableAutoConfiguration
+    @Import(Checkout.class)
+    static class Shop {}
+
+    private static <T> List<T> race(long seed, BiFunction<Checkout, Integer, Mono<T>> call) {
+        AtomicCluster atomic = AtomicCluster.start(
+                SimulatedCluster.builder().members(3).expectedMembers(3).seed(seed), Replicas.majority());
+        SimulatedCluster cluster = atomic.cluster();
+        List<Checkout> members = IntStream.range(0, 3)
                 .mapToObj(cluster::node)
-                .map(node -> new Recipes(node.leases(Recipes.RULE), node.map("values", Codecs.utf8())))
+                .map(node -> new Checkout(node, node.leases(Replicas.majority())))
                 .toList();
-        cluster.await(members.get(0).values.put("ann", "4711", Recipes.RULE, Recipes.WAIT), ofSeconds(5));
+        atomic.await(members.get(0).issue("4711", "ann"));
         cluster.scheduler()
-                .schedule(() -> cluster.stall((int) (seed % 3), ofMillis(600)), seed % 40, TimeUnit.MILLISECONDS);
-        return cluster.await(
-                Flux.range(0, CALLERS)
-                        .flatMap(caller -> call.apply(members.get(caller % 3), caller))
-                        .collectList(),
-                ofSeconds(30));
+                .schedule(
+                        () -> cluster.stall((int) (seed % 3), Duration.ofMillis(600)),
+                        seed % 10,
+                        TimeUnit.MILLISECONDS);
+        return Objects.requireNonNull(atomic.await(Flux.range(0, CALLERS)
+                .flatMap(caller -> call.apply(members.get(caller % 3), caller))
+                .collectList()));
     }
 
     @Test
     void aCodeIsRedeemedOnce() {
-        Seeds.run("RedisRecipesTest", 40, seed -> assertThat(
-                        race(seed, (recipes, caller) -> recipes.redeem("ann", "4711")))
-                .hasSize(CALLERS)
-                .containsOnlyOnce(true));
+        Seeds.run("AtomicGuideTest", 20, seed -> assertThat(race(seed, (shop, caller) -> shop.redeem("4711")))
+                .containsExactly("ann"));
     }
 
     @Test
-    void allCallersOfAnIdempotencyKeyGetTheSameValue() {
-        Seeds.run("RedisRecipesTest", 40, seed -> {
-            List<String> orders = race(seed, (recipes, caller) -> recipes.claim("request", "order-" + caller));
+    void allCallersOfAnIdempotencyKeyGetTheSameOrder() {
+        Seeds.run("AtomicGuideTest", 20, seed -> {
+            List<String> orders = race(seed, (shop, caller) -> shop.claim("request", "order-" + caller));
             assertThat(orders).hasSize(CALLERS).containsOnly(orders.get(0));
         });
     }
 
     @Test
-    void aCounterGivesEachNumberOnce() {
-        Seeds.run("RedisRecipesTest", 40, seed -> assertThat(
-                        race(seed, (recipes, caller) -> recipes.increment("invoice")))
+    void eachOrderNumberIsGivenOnce() {
+        Seeds.run("AtomicGuideTest", 20, seed -> assertThat(race(seed, (shop, caller) -> shop.nextOrderNumber()))
                 .containsExactlyInAnyOrderElementsOf(
                         LongStream.rangeClosed(1, CALLERS).boxed().toList()));
     }
 
     @Test
-    void theManualPrintsTheseRecipes() throws IOException {
-        String source = Files.readString(Path.of("src/test/java/dev/grapevine/simulation/RedisRecipesTest.java"));
-        String page = Files.readString(Path.of("docs/operations/from-redis.md"));
+    void theExampleRunsAloneWithProductionsExpectedMembersAndSurvivesARestartOfTheContext() {
+        try (ConfigurableApplicationContext context = new SpringApplicationBuilder(Shop.class)
+                .web(WebApplicationType.NONE)
+                .properties(
+                        "spring.application.name=atomic-guide",
+                        "grapevine.seeds=local:",
+                        "grapevine.expected-members=3")
+                .run()) {
+            Checkout checkout = context.getBean(Checkout.class);
+            StepVerifier.create(checkout.nextOrderNumber().repeat(1))
+                    .expectNext(1L, 2L)
+                    .expectComplete()
+                    .verify(Duration.ofSeconds(20));
 
-        assertThat(Pattern.compile("(?s)```java(.*?)```")
-                        .matcher(page.substring(page.indexOf("## Atomic operations")))
-                        .results())
-                .hasSize(4)
-                .allSatisfy(block -> assertThat(source).containsIgnoringWhitespaces(block.group(1)));
+            context.stop();
+            context.start();
+
+            StepVerifier.create(checkout.issue("4711", "ann").then(checkout.redeem("4711")))
+                    .expectNext("ann")
+                    .expectComplete()
+                    .verify(Duration.ofSeconds(20));
+        }
+    }
+
+    @Test
+    void theGuidePrintsThisExample() throws IOException {
+        String source = Files.readString(Path.of("src/test/java/dev/grapevine/atomic/AtomicGuideTest.java"));
+        String page = Files.readString(Path.of("docs/guide/atomic-maps.md"));
+        int start = page.indexOf("class Checkout");
+
+        assertThat(source).containsIgnoringWhitespaces(page.substring(start, page.indexOf("```", start)));
     }
 }

@@ -184,7 +184,8 @@ final class Proposer {
         trial.run();
         evaluation = trial;
         isEvaluated = true;
-        return trial.value.equals(current.value());
+        return trial.value.equals(current.value())
+                && trial.results.values().stream().allMatch(result -> result.written() == null);
     }
 
     /** The exchange has repeated the second phase of the register's round, or shown that the key has none. */
