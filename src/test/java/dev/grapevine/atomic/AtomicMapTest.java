@@ -154,6 +154,18 @@ class AtomicMapTest {
     }
 
     @Test
+    void aReaderWithAWrongClockDoesNotPurgeTheReceiptsOfARemovedKey() {
+        AtomicCluster atomic = AtomicCluster.of(3);
+        atomic.cluster().faults().clock(2, ofMinutes(10));
+        atomic.await(atomic.map(0).put("key", 1L).then(atomic.map(0).remove("key")));
+
+        assertThat(atomic.await(atomic.map(2).get("key"))).isNull();
+        atomic.advanceSeconds(9);
+
+        assertThat(atomic.storedKeys(1)).isEqualTo(1);
+    }
+
+    @Test
     void removedAndExpiredKeysAreFreedWithinAMinuteAlsoWithoutTheirWriter() {
         AtomicCluster atomic = AtomicCluster.of(3);
         atomic.await(atomic.map(0).put("kept", 1L));

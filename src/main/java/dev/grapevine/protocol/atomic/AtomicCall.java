@@ -1,6 +1,8 @@
 package dev.grapevine.protocol.atomic;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.clock.Dot;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** One call on a key. It is compared by identity. */
@@ -26,6 +28,9 @@ public class AtomicCall {
 
     /** Whether the operation runs the application's code, which the event loop must not. */
     final boolean mayBlock;
+
+    /** The entries that a sweep's read purges, if it finds them unchanged and without a value. */
+    Set<Dot> purgeable = Set.of();
 
     long submittedAt;
 

@@ -191,8 +191,12 @@ final class Proposer {
     /** The exchange has repeated the second phase of the register's round, or shown that the key has none. */
     private Wait verified(Register current, Time now) {
         if (current.dots().equals(basis.dots())) {
-            complete(Objects.requireNonNull(evaluation).results);
-            if (calls.isEmpty() && current.value().bytes() == null && current.isPastRetention(now.wallMillis())) {
+            Evaluation reads = Objects.requireNonNull(evaluation);
+            complete(reads.results);
+            boolean isPurgeable = !current.dots().isEmpty()
+                    && current.value().bytes() == null
+                    && reads.calls.stream().anyMatch(read -> read.purgeable.equals(current.dots()));
+            if (isPurgeable && calls.isEmpty()) {
                 core.emit(new AtomicEffect.Write(key, null, List.copyOf(current.dots())));
             }
         }

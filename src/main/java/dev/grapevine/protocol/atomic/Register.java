@@ -21,9 +21,6 @@ import org.jspecify.annotations.Nullable;
 /** The promises and proposals that this member's replica held for one key at one time. */
 final class Register {
 
-    /** How long a removed key keeps its receipts: longer than any call that may need them. Safety does not rest on it. */
-    private static final long RETENTION_MILLIS = AtomicCore.TIMEOUT.toMillis() + 5_000;
-
     private static final int MAX_RECEIPTS = 128;
 
     /** Members that have left still make calls while they drain. Those are the most recent among the absent ones. */
@@ -32,11 +29,9 @@ final class Register {
     private final Map<Dot, RegisterEntry> entries = new LinkedHashMap<>();
     private final NavigableMap<Ballot, Promise> promises = new TreeMap<>();
     private final NavigableMap<Ballot, Proposal> proposals = new TreeMap<>();
-    private final long writtenAt;
     private boolean isReadable = true;
 
     Register(@Nullable Siblings stored) {
-        writtenAt = stored == null ? 0 : stored.winner().stamp().millis();
         for (Sibling sibling : stored == null ? List.<Sibling>of() : stored.all()) {
             RegisterEntry entry = RegisterEntry.decode(sibling.value());
             if (entry instanceof Promise promise) {
@@ -102,11 +97,6 @@ final class Register {
     AtomicValue value() {
         Proposal latest = latest();
         return latest == null ? AtomicValue.ABSENT : latest.value();
-    }
-
-    /** A time far ahead comes from a wrong clock, and must not keep the entries either. */
-    boolean isPastRetention(long wallMillis) {
-        return !entries.isEmpty() && Math.abs(wallMillis - writtenAt) >= RETENTION_MILLIS;
     }
 
     private List<Receipt> receipts() {

@@ -85,7 +85,7 @@ class AtomicCorePropertyTest {
                     (current, now) -> writes ? new AtomicValue(value, AtomicValue.NEVER) : null,
                     writes && random.nextBoolean());
             open.put(call, new Started(member, time, writes, value));
-            member.core.submit(call, member.now());
+            member.submit(call);
         }
 
         void record(AtomicEffect effect) {

@@ -36,7 +36,7 @@ class AtomicCoreTest {
 
     private static AtomicCall submit(Member member, Operation operation, boolean mayBlock) {
         AtomicCall call = new AtomicCall(KEY, operation, mayBlock);
-        member.core.submit(call, member.now());
+        member.submit(call);
         return call;
     }
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Cores on real replicas, with the weakest network that the store allows: operations arrive in any order or never, and
- * an exchange proceeds one member at a time. Every entry counts as old, so a removal is purged by the first read.
+ * an exchange proceeds one member at a time. A removal can be purged at once.
  */
 @NullMarked
 final class ModelCluster {
@@ -53,6 +53,12 @@ final class ModelCluster {
 
         Time now() {
             return new Time(nanos, WALL_MILLIS);
+        }
+
+        /** Submits a call, which purges the key if it only reads a removal that this member already has. */
+        void submit(AtomicCall call) {
+            call.purgeable = new Register(replica.get(call.key)).dots();
+            core.submit(call, now());
         }
 
         void step() {
