@@ -281,6 +281,68 @@ class AtomicMapTest {
     }
 
     @Test
+    void aSingleMemberWithStorageRepeatsNoNumberAfterAKill() {
+        AtomicCluster atomic = AtomicCluster.start(
+                SimulatedCluster.builder().members(1).storage(SyncPolicy.EVERY_SECOND), Replicas.all());
+        assertThat(atomic.await(atomic.increment(0, "key").repeat(4).last())).isEqualTo(5);
+
+        atomic.cluster().crash(0);
+        atomic.cluster().restart(0);
+        atomic.advanceSeconds(10);
+
+        assertThat(atomic.await(atomic.increment(0, "key"))).isEqualTo(6);
+    }
+
+    private static AtomicCluster restartTheMemberThatStoppedFirst() {
+        AtomicCluster atomic = AtomicCluster.start(
+                SimulatedCluster.builder().members(2).storage(SyncPolicy.EVERY_SECOND), Replicas.all());
+        for (int member = 0; member < 2; member++) {
+            atomic.await(atomic.increment(member, "key"));
+            atomic.cluster().stop(member);
+            atomic.advanceSeconds(5);
+        }
+        atomic.cluster().restart(0);
+        atomic.advanceSeconds(10);
+        return atomic;
+    }
+
+    @Test
+    void afterAFullRestartUnderAllCallsWaitForTheMemberThatStoppedLast() {
+        AtomicCluster atomic = restartTheMemberThatStoppedFirst();
+        assertUndecided(errorOf(atomic, atomic.increment(0, "key")), false, "may have newer values");
+        CompletableFuture<Long> waiting = atomic.increment(0, "key").toFuture();
+
+        atomic.cluster().restart(1);
+        atomic.advanceSeconds(9);
+
+        assertThat(waiting).isCompletedWithValue(3L);
+    }
+
+    @Test
+    void aMemberThatStaysAloneAfterAFullRestartContinuesAfterAMinute() {
+        AtomicCluster atomic = restartTheMemberThatStoppedFirst();
+        atomic.advanceSeconds(45);
+
+        assertThat(atomic.await(atomic.increment(0, "key"))).isEqualTo(2);
+    }
+
+    @Test
+    void callsThatLeaveAKeyAbsentStoreNothing() {
+        AtomicCluster atomic = AtomicCluster.of(3);
+        AtomicMap<String, Long> map = atomic.map(0);
+
+        atomic.await(Mono.when(
+                map.get("a"),
+                map.remove("b"),
+                map.getAndRemove("c"),
+                map.compareAndSet("d", 1L, 2L),
+                map.update("e", value -> null)));
+        atomic.cluster().advance(Duration.ofMillis(10));
+
+        assertThat(IntStream.range(0, 3).mapToLong(atomic::storedKeys)).containsOnly(0L);
+    }
+
+    @Test
     void aFullBudgetRefusesNewKeysButNotReadsOrRemovals() {
         AtomicCluster atomic =
                 AtomicCluster.start(SimulatedCluster.builder().members(1).stateBudget(40 << 20), Replicas.all());

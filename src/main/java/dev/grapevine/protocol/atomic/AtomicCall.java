@@ -21,7 +21,12 @@ public class AtomicCall {
     public record Result(
             AtomicValue found,
             @Nullable AtomicValue written,
-            @Nullable Throwable error) {}
+            @Nullable Throwable error) {
+
+        boolean isChange() {
+            return written != null && !written.equals(found);
+        }
+    }
 
     final Bytes key;
     final Operation operation;

@@ -13,6 +13,7 @@ public final class Evaluation {
     final List<AtomicCall> calls;
     final Map<AtomicCall, Result> results = new LinkedHashMap<>();
     private final long wallMillis;
+    private final boolean isExpired;
     AtomicValue value;
 
     Evaluation(Bytes key, List<AtomicCall> calls, AtomicValue stored, long wallMillis) {
@@ -20,11 +21,17 @@ public final class Evaluation {
         this.calls = calls;
         this.wallMillis = wallMillis;
         // Expiry is proposed like a removal, so that a slower clock cannot bring the value back.
-        this.value = stored.expiresAt() <= wallMillis ? AtomicValue.ABSENT : stored;
+        this.isExpired = stored.expiresAt() <= wallMillis;
+        this.value = isExpired ? AtomicValue.ABSENT : stored;
     }
 
     boolean mayBlock() {
         return calls.stream().anyMatch(call -> call.mayBlock);
+    }
+
+    /** Changes that cancel each other out count too, since the later call sees the earlier one. */
+    boolean hasChanges() {
+        return isExpired || results.values().stream().anyMatch(Result::isChange);
     }
 
     public void run() {

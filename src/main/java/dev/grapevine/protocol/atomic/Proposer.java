@@ -46,7 +46,7 @@ final class Proposer {
 
     private enum Phase {
         IDLE,
-        /** Calls that write nothing wait for the confirmation of a settled register. */
+        /** Calls that change nothing wait for the confirmation of a settled register. */
         VERIFYING,
         PROMISING,
         /** The first exchange brought new entries, which a second one confirms. */
@@ -148,14 +148,14 @@ final class Proposer {
             }
             return Wait.NOTHING;
         }
-        if (proposed.isEmpty()
-                && verifications < MAX_VERIFICATIONS
-                && current.isSettled()
-                && writesNothing(current, now)) {
-            verifications++;
-            basis = current;
-            phase = Phase.VERIFYING;
-            return Wait.EXCHANGE;
+        if (mayVerify() && current.isSettled()) {
+            Evaluation trial = new Evaluation(key, batch(Map.of()), current.value(), now.wallMillis());
+            if (!trial.mayBlock()) {
+                trial.run();
+                if (!trial.hasChanges()) {
+                    return verify(current, trial);
+                }
+            }
         }
         boolean isContended = losses > 0 || yieldedTo != null;
         Ballot highest = current.highest();
@@ -176,16 +176,17 @@ final class Proposer {
         return Wait.EXCHANGE;
     }
 
-    private boolean writesNothing(Register current, Time now) {
-        Evaluation trial = new Evaluation(key, batch(Map.of()), current.value(), now.wallMillis());
-        if (trial.mayBlock()) {
-            return false;
-        }
-        trial.run();
-        evaluation = trial;
+    private boolean mayVerify() {
+        return proposed.isEmpty() && verifications < MAX_VERIFICATIONS;
+    }
+
+    private Wait verify(Register settled, Evaluation reads) {
+        verifications++;
+        basis = settled;
+        evaluation = reads;
         isEvaluated = true;
-        return trial.value.equals(current.value())
-                && trial.results.values().stream().allMatch(result -> result.written() == null);
+        phase = Phase.VERIFYING;
+        return Wait.EXCHANGE;
     }
 
     /** The exchange has repeated the second phase of the register's round, or shown that the key has none. */
@@ -253,9 +254,12 @@ final class Proposer {
     }
 
     private Wait propose(Evaluation result) {
+        if (!result.hasChanges() && mayVerify() && basis.isSettledBelow(ballot)) {
+            return verify(basis, result); // its promise is then withdrawn, so that an absent key stores nothing
+        }
         Map<AtomicCall, Result> included = new LinkedHashMap<>(adopted());
         included.putAll(result.results);
-        included.forEach((call, outcome) -> call.isProposed |= outcome.written() != null);
+        included.forEach((call, outcome) -> call.isProposed |= outcome.isChange());
         proposed.put(ballot.serial(), included);
         Bytes proposal = basis.successor(ballot, result.value, core.isPresent, core.maxEntryBytes - key.length())
                 .encode();

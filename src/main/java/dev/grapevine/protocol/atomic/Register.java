@@ -87,6 +87,11 @@ final class Register {
         return promises.size() <= 1 && promises.keySet().equals(proposals.keySet());
     }
 
+    /** Like {@link #isSettled}, without the promise of the leading round. */
+    boolean isSettledBelow(Ballot leader) {
+        return promises.size() <= 2 && promises.headMap(leader).keySet().equals(proposals.keySet());
+    }
+
     private @Nullable Proposal latest() {
         return proposals.descendingMap().values().stream()
                 .filter(proposal -> promises.containsKey(proposal.ballot()))

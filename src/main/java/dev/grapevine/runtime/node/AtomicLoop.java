@@ -21,6 +21,7 @@ import dev.grapevine.runtime.store.StoreView;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.runtime.support.TaskDispatcher;
 import dev.grapevine.runtime.support.TurnScheduler;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -43,6 +44,14 @@ final class AtomicLoop {
     private static final long MAX_WEIGHT = 64 << 20;
 
     private static final int MIN_CALL_WEIGHT = 1024;
+
+    /** A disk that hangs only slows the calls down. */
+    private static final Duration LOG_WAIT = Duration.ofMillis(200);
+
+    /** As long as stored jobs wait. */
+    private static final Duration STALE_WAIT = Duration.ofMinutes(1);
+
+    private static final Duration STALE_POLL = Duration.ofMillis(100);
 
     private final class PendingCall extends AtomicCall {
         final MonoSink<Result> sink;
@@ -68,6 +77,7 @@ final class AtomicLoop {
     private final TaskDispatcher users;
     private final Queue<Consumer<Time>> inputs = new ConcurrentLinkedQueue<>();
     private final AtomicLong weight = new AtomicLong();
+    private final long startedAt;
     private volatile boolean isStopped;
     private @Nullable Throwable exchangeFailure;
     private List<Member> members = List.of();
@@ -81,6 +91,7 @@ final class AtomicLoop {
         this.view = node.views().stores().of(store);
         this.rule = rule;
         this.isOrphaned = isOrphaned;
+        this.startedAt = now().nanos();
         this.core = new AtomicCore(
                 node.self().member().origin(),
                 this::isPresent,
@@ -166,11 +177,26 @@ final class AtomicLoop {
             node.commands().accept(new Input.Writes(store, writes));
         }
         if (effects.stream().anyMatch(AtomicEffect.Exchange.class::isInstance)) {
+            // The log is awaited so that a kill loses nothing. Under the policy ALWAYS, the confirmation awaits the
+            // disk.
+            Mono<Void> logged =
+                    node.storage().written(LOG_WAIT, bound.scheduler()).onErrorComplete();
             node.views()
                     .confirmations()
                     .await(store, rule, AtomicCore.TIMEOUT, What.WRITTEN_THEN_READ)
+                    .repeatWhen(ends -> ends.takeWhile(end -> mayBeStale())
+                            .concatMap(end -> Mono.delay(STALE_POLL, bound.scheduler())))
+                    .then()
+                    .and(logged)
                     .subscribe(null, this::exchanged, () -> exchanged(orphanFailure()));
         }
+    }
+
+    /** After a full restart, all present members may lack the values of one that outlived them. A majority cannot. */
+    private boolean mayBeStale() {
+        return !rule.needsExpected()
+                && node.views().quorum().absence().mayBeStale()
+                && now().nanos() - startedAt < STALE_WAIT.toNanos();
     }
 
     /** Two members that have left could each confirm their calls alone. */
@@ -215,6 +241,9 @@ final class AtomicLoop {
     }
 
     private String describe(Reason reason, @Nullable Throwable cause) {
+        if (reason == Reason.TIMEOUT && mayBeStale()) {
+            return "a member whose disk may have newer values has not started. It is awaited for a minute";
+        }
         Throwable specific = cause instanceof NotConfirmedException ? cause.getCause() : cause;
         if (specific != null) {
             return String.valueOf(specific.getMessage());
