@@ -7,13 +7,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 @NullMarked
+@Tag("ci")
 class AtomicContentionTest {
 
     /** The callers of one member, which increment one key in a closed loop. */
@@ -68,18 +71,21 @@ class AtomicContentionTest {
         });
     }
 
-    @Test
-    void aDistantMemberIsNotStarvedByNearbyOnes() {
-        AtomicCluster atomic = AtomicCluster.of(3);
-        atomic.cluster().faults().distantLink(2, Duration.ofMillis(20));
+    @ParameterizedTest
+    @CsvSource({"3, 20, 2", "5, 40, 5"})
+    void aDistantMemberIsNotStarvedByNearbyOnes(int members, int oneWayMillis, int maxSeconds) {
+        AtomicCluster atomic = AtomicCluster.of(members);
+        atomic.cluster().faults().distantLink(0, Duration.ofMillis(oneWayMillis));
         List<Callers> all = start(atomic, 8);
         atomic.advanceSeconds(12);
         finish(atomic, all);
 
         assertThat(all).allSatisfy(callers -> {
             assertThat(callers.errors).isEmpty();
-            assertThat(callers.slowest).isLessThan(Duration.ofSeconds(2));
+            assertThat(callers.slowest).isLessThan(Duration.ofSeconds(maxSeconds));
         });
+        assertThat(all.subList(1, members))
+                .allSatisfy(callers -> assertThat(callers.slowest).isLessThan(Duration.ofSeconds(1)));
     }
 
     @ParameterizedTest

@@ -39,14 +39,14 @@ public final class AtomicCore {
     private static final int BYTES_PER_EXCHANGE = 512 << 10;
     private static final long MIN_EXCHANGE_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
-    /** On a fast network, also the longest time for which a slow or frozen rival can hold up a call. */
-    private static final long MAX_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-
     final long self;
     final LongPredicate isPresent;
     final int maxEntryBytes;
+    final RandomGenerator random;
 
-    private final RandomGenerator random;
+    /** The recent duration of an exchange. */
+    long exchangeNanos = TimeUnit.MILLISECONDS.toNanos(1);
+
     private final RegisterSweeper sweeper;
 
     /** In the order of their deadlines. */
@@ -64,7 +64,6 @@ public final class AtomicCore {
     private List<AtomicEffect> effects = new ArrayList<>();
     private long writtenBytes;
     private long exchangeStart;
-    private long exchangeNanos = TimeUnit.MILLISECONDS.toNanos(1);
     private long lastSerial;
 
     /**
@@ -213,18 +212,5 @@ public final class AtomicCore {
 
     long nextSerial() {
         return ++lastSerial;
-    }
-
-    long maxBackoff() {
-        return Math.max(MAX_BACKOFF_NANOS, 8 * exchangeNanos);
-    }
-
-    /** A contended round takes three exchanges and an evaluation. The time allowed for it doubles with each loss. */
-    long backoff(int losses) {
-        return Math.min(maxBackoff(), (4 * exchangeNanos) << Math.min(losses, 10));
-    }
-
-    long jitter(int losses) {
-        return random.nextLong(backoff(losses));
     }
 }

@@ -16,7 +16,6 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,13 +76,13 @@ final class Proposer {
 
     private @Nullable Evaluation evaluation;
     private boolean isEvaluated;
-    private @Nullable Ballot yieldedTo;
+    private Backoff backoff;
     private int verifications;
-    private int losses;
 
     Proposer(Bytes key, AtomicCore core) {
         this.key = key;
         this.core = core;
+        this.backoff = new Backoff(core);
     }
 
     Set<AtomicCall> calls() {
@@ -118,9 +117,8 @@ final class Proposer {
         } else if (phase == Phase.VERIFYING) {
             return verified(current, now);
         } else if (!current.isLedBy(ballot)) {
-            losses++;
             core.emit(new AtomicEffect.Conflict());
-            return yieldTo(current, now);
+            return sleep(backoff.afterLoss(), now);
         } else if (phase == Phase.PROPOSING) {
             if (current.hasProposal(ballot)) { // otherwise the store has refused the write
                 complete(Objects.requireNonNull(proposed.get(ballot.serial())));
@@ -157,22 +155,16 @@ final class Proposer {
                 }
             }
         }
-        boolean isContended = losses > 0 || yieldedTo != null;
-        Ballot highest = current.highest();
-        if (holdOf(current) > 0
-                && highest != null
-                && !highest.equals(yieldedTo)
-                && (isContended || !current.hasProposal(highest))) {
-            return yieldTo(current, now);
+        long untilTurn = backoff.untilTurn(current, now);
+        if (untilTurn > 0) {
+            return sleep(untilTurn, now);
         }
-        // The longer a call has waited, the further its ballot leaps, or a busy rival would stay ahead of it.
-        long waited = isContended ? now.nanos() - calls.iterator().next().submittedAt : 0;
-        long number = (highest == null ? 0 : highest.number()) + 1 + TimeUnit.NANOSECONDS.toMicros(waited);
-        int holdMicros = isContended ? (int) TimeUnit.NANOSECONDS.toMicros(core.backoff(losses)) : 0;
-        ballot = new Ballot(number, core.self, core.nextSerial());
+        Promise promise =
+                backoff.promise(current, now.nanos() - calls.iterator().next().submittedAt);
+        ballot = promise.ballot();
         basis = current;
         phase = Phase.PROMISING;
-        core.emit(new AtomicEffect.Write(key, new Promise(ballot, holdMicros).encode(), abandoned));
+        core.emit(new AtomicEffect.Write(key, promise.encode(), abandoned));
         return Wait.EXCHANGE;
     }
 
@@ -204,17 +196,9 @@ final class Proposer {
         return begin(current, now);
     }
 
-    /** Returns the nanoseconds for which the leading round of another member asks not to be disturbed. */
-    private long holdOf(Register current) {
-        Ballot highest = current.highest();
-        Promise rival = highest == null || highest.proposer() == core.self ? null : current.promise(highest);
-        return rival == null ? 0 : Math.min(TimeUnit.MICROSECONDS.toNanos(rival.holdMicros()), core.maxBackoff());
-    }
-
-    private Wait yieldTo(Register current, Time now) {
+    private Wait sleep(long nanos, Time now) {
         phase = Phase.IDLE;
-        yieldedTo = current.highest();
-        wakeAt = now.nanos() + holdOf(current) + core.jitter(losses);
+        wakeAt = now.nanos() + nanos;
         return Wait.TIMER;
     }
 
@@ -273,8 +257,7 @@ final class Proposer {
         results.forEach(core::complete);
         proposed.values().forEach(lost -> lost.keySet().forEach(call -> call.isProposed = false));
         proposed.clear();
-        yieldedTo = null;
+        backoff = new Backoff(core);
         verifications = 0;
-        losses = 0;
     }
 }

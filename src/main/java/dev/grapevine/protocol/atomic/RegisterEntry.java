@@ -15,7 +15,7 @@ sealed interface RegisterEntry {
     byte PROMISE = 1;
     byte PROPOSAL = 2;
 
-    int PROMISE_BYTES = 31;
+    int PROMISE_BYTES = 36;
 
     /** The length of a proposal without its receipts and value. */
     int PROPOSAL_BYTES = 37;
@@ -49,12 +49,21 @@ sealed interface RegisterEntry {
 
     Ballot ballot();
 
-    /** Opens a round, and asks rivals not to start theirs for the given time. */
-    record Promise(Ballot ballot, int holdMicros) implements RegisterEntry {
+    /**
+     * Opens a round.
+     *
+     * @param roundMicros how long rivals should wait for the round
+     * @param exchangeMicros how long they should wait once they have its proposal
+     * @param isContended whether its calls have already waited for a rival
+     */
+    record Promise(Ballot ballot, int roundMicros, int exchangeMicros, boolean isContended) implements RegisterEntry {
 
         Bytes encode() {
             byte[] encoded = new byte[PROMISE_BYTES];
-            header(PROMISE, ballot, encoded).putInt(holdMicros);
+            header(PROMISE, ballot, encoded)
+                    .putInt(roundMicros)
+                    .putInt(exchangeMicros)
+                    .put((byte) (isContended ? 1 : 0));
             return Bytes.wrap(encoded);
         }
     }
@@ -92,7 +101,7 @@ sealed interface RegisterEntry {
             int kind = in.get() == TypedValue.ATOMIC_MAP && in.get() == 0 ? in.get() : 0;
             Ballot ballot = new Ballot(in.getLong(), in.getLong(), in.getLong());
             if (kind != PROPOSAL) {
-                return kind == PROMISE ? new Promise(ballot, in.getInt()) : null;
+                return kind == PROMISE ? new Promise(ballot, in.getInt(), in.getInt(), in.get() != 0) : null;
             }
             long expiresAt = in.getLong();
             List<Receipt> receipts = new ArrayList<>();

@@ -35,10 +35,10 @@ class RegisterEntryTest {
 
     @Test
     void entriesKeepTheirStoredFormat() {
-        Promise promise = new Promise(BALLOT, 9);
+        Promise promise = new Promise(BALLOT, 9, 8, true);
         Proposal removal = new Proposal(BALLOT, AtomicValue.ABSENT, List.of());
 
-        assertFormat(promise, promise.encode(), "080001" + BALLOT_HEX + "00000009");
+        assertFormat(promise, promise.encode(), "080001" + BALLOT_HEX + "00000009" + "00000008" + "01");
         assertFormat(removal, removal.encode(), "080002" + BALLOT_HEX + "7fffffffffffffff" + "00" + "00");
         assertFormat(
                 PROPOSAL,
@@ -75,8 +75,8 @@ class RegisterEntryTest {
         for (int writer = 1; writer <= writers; writer++) {
             Ballot ballot = new Ballot(writer, writer, 1);
             last = register.successor(ballot, PROPOSAL.value(), isPresent, room);
-            register = new Register(
-                    Siblings.of(List.of(sibling(1, new Promise(ballot, 0).encode()), sibling(2, last.encode()))));
+            register = new Register(Siblings.of(
+                    List.of(sibling(1, new Promise(ballot, 0, 0, false).encode()), sibling(2, last.encode()))));
         }
         return last;
     }
