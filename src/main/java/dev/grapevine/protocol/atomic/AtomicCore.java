@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.random.RandomGenerator;
 
@@ -37,7 +36,7 @@ public final class AtomicCore {
 
     private static final int KEYS_PER_EXCHANGE = 1024;
     private static final int BYTES_PER_EXCHANGE = 512 << 10;
-    private static final long MIN_EXCHANGE_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
+    private static final long MIN_EXCHANGE_NANOS = 100_000;
 
     final long self;
     final LongPredicate isPresent;
@@ -45,7 +44,7 @@ public final class AtomicCore {
     final RandomGenerator random;
 
     /** The recent duration of an exchange. */
-    long exchangeNanos = TimeUnit.MILLISECONDS.toNanos(1);
+    long exchangeNanos = Duration.ofMillis(1).toNanos();
 
     private final RegisterSweeper sweeper;
 

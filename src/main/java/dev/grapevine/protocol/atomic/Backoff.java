@@ -1,12 +1,9 @@
 package dev.grapevine.protocol.atomic;
 
-import static java.util.concurrent.TimeUnit.MICROSECONDS;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-
 import dev.grapevine.protocol.atomic.RegisterEntry.Ballot;
 import dev.grapevine.protocol.atomic.RegisterEntry.Promise;
 import dev.grapevine.protocol.step.Time;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,12 +14,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class Backoff {
 
-    private static final long MAX_NANOS = MILLISECONDS.toNanos(200);
+    private static final long NANOS_PER_MICRO = 1_000;
+    private static final long MAX_NANOS = Duration.ofMillis(200).toNanos();
 
     /** A distant member or a slow function gets this much for a round, but only once its calls are starving. */
-    private static final long MAX_STARVING_NANOS = MILLISECONDS.toNanos(750);
+    private static final long MAX_STARVING_NANOS = Duration.ofMillis(750).toNanos();
 
-    private static final long STARVING_AFTER_NANOS = MILLISECONDS.toNanos(2_000);
+    private static final long STARVING_AFTER_NANOS = Duration.ofSeconds(2).toNanos();
 
     private final AtomicCore core;
     private @Nullable Ballot awaited;
@@ -56,11 +54,11 @@ final class Backoff {
                 return 0;
             }
             awaited = leader;
-            awaitedUntil = now.nanos() + Math.min(MICROSECONDS.toNanos(rival.roundMicros()), limit(MAX_STARVING_NANOS));
+            awaitedUntil = now.nanos() + Math.min(rival.roundMicros() * NANOS_PER_MICRO, limit(MAX_STARVING_NANOS));
         }
         long remaining = awaitedUntil - now.nanos();
         if (hasProposed) {
-            remaining = Math.min(remaining, MICROSECONDS.toNanos(rival.exchangeMicros()));
+            remaining = Math.min(remaining, rival.exchangeMicros() * NANOS_PER_MICRO);
             awaitedUntil = now.nanos() + remaining;
         }
         return remaining <= 0 ? 0 : 1 + core.random.nextLong(2 * core.exchangeNanos);
@@ -69,12 +67,12 @@ final class Backoff {
     /** The longer the calls have waited, the further their ballot leaps, or a busy rival would stay ahead of it. */
     Promise promise(Register current, long waitedNanos) {
         Ballot leader = current.highest();
-        long leap = isContended() ? NANOSECONDS.toMicros(waitedNanos) : 0;
+        long leap = isContended() ? waitedNanos / NANOS_PER_MICRO : 0;
         long round = Math.min(roundNanos(), limit(waitedNanos < STARVING_AFTER_NANOS ? MAX_NANOS : MAX_STARVING_NANOS));
         return new Promise(
                 new Ballot((leader == null ? 0 : leader.number()) + 1 + leap, core.self, core.nextSerial()),
-                (int) NANOSECONDS.toMicros(round),
-                (int) NANOSECONDS.toMicros(core.exchangeNanos),
+                (int) (round / NANOS_PER_MICRO),
+                (int) (core.exchangeNanos / NANOS_PER_MICRO),
                 isContended());
     }
 

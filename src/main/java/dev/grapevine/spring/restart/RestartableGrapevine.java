@@ -353,6 +353,21 @@ public final class RestartableGrapevine implements Grapevine {
     }
 
     @Override
+    public <V> AtomicMap<String, V> atomicMap(String name, Codec<V> values, Replicas rule) {
+        return new RestartableAtomicMap<>(open(now -> now.atomicMap(name, values, rule)));
+    }
+
+    @Override
+    public <V> AtomicMap<String, V> atomicMap(String name, Codec<V> values, Replicas rule, AtomicMapOptions options) {
+        return new RestartableAtomicMap<>(open(now -> now.atomicMap(name, values, rule, options)));
+    }
+
+    @Override
+    public <K, V> AtomicMap<K, V> atomicMap(String name, Codec<K> keys, Codec<V> values, Replicas rule) {
+        return new RestartableAtomicMap<>(open(now -> now.atomicMap(name, keys, values, rule)));
+    }
+
+    @Override
     public <K, V> AtomicMap<K, V> atomicMap(
             String name, Codec<K> keys, Codec<V> values, Replicas rule, AtomicMapOptions options) {
         return new RestartableAtomicMap<>(open(now -> now.atomicMap(name, keys, values, rule, options)));

@@ -15,6 +15,7 @@ import dev.grapevine.queue.PreparedJob;
 import dev.grapevine.queue.QueueAdmin;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
+import dev.grapevine.replicated.AtomicMap;
 import dev.grapevine.replicated.KeyedCounters;
 import dev.grapevine.replicated.Presence;
 import dev.grapevine.replicated.ReplicatedCounter;
@@ -58,6 +59,7 @@ class RestartableTest {
             Map.entry(BucketStore.class, RestartableBucketStore.class),
             Map.entry(Leases.class, RestartableLeases.class),
             Map.entry(ReplicatedMap.class, RestartableMap.class),
+            Map.entry(AtomicMap.class, RestartableAtomicMap.class),
             Map.entry(ReplicatedSet.class, RestartableType.OfSet.class),
             Map.entry(ReplicatedFlag.class, RestartableType.OfFlag.class),
             Map.entry(ReplicatedCounter.class, RestartableType.OfCounter.class),
