@@ -39,6 +39,8 @@ import dev.grapevine.queue.QueueAdmin;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
+import dev.grapevine.replicated.AtomicMap;
+import dev.grapevine.replicated.AtomicMapOptions;
 import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.KeyedCounters;
 import dev.grapevine.replicated.MapOptions;
@@ -105,6 +107,7 @@ class ApiBlockHoundTest {
             JobOptions.class,
             LinkStatus.class,
             QueueStats.class,
+            Replicas.class,
             ScheduledRun.class,
             StoreStats.class);
 
@@ -130,6 +133,7 @@ class ApiBlockHoundTest {
                 feature("schedules", ApiBlockHoundTest::schedules),
                 feature("map reads", ApiBlockHoundTest::mapReads),
                 feature("map writes", ApiBlockHoundTest::mapWrites),
+                feature("atomic maps", ApiBlockHoundTest::atomicMaps),
                 feature("sets and presences", ApiBlockHoundTest::setsAndPresences),
                 feature("counters", ApiBlockHoundTest::counters),
                 feature("flags and registers", ApiBlockHoundTest::flagsAndRegisters),
@@ -372,7 +376,31 @@ class ApiBlockHoundTest {
                 emits(true, key -> leases.once(key, HOUR).delayUntil(first -> leases.resetOnce(key))),
                 emits(key -> node.leases(Replicas.all()).holder(key)),
                 emits(key -> leases.holders(key)),
+                emits(Replicas.majority(), key -> leases.rule()),
                 emits(key -> node.heldLeases()));
+    }
+
+    private static void atomicMaps(ContendedCluster cluster) {
+        Grapevine node = cluster.node();
+        Replicas rule = Replicas.majority();
+        AtomicMapOptions options = AtomicMapOptions.defaults();
+        AtomicMap<String, String> map = node.atomicMap("atomic", TEXT, rule);
+        cluster.contend(
+                emits("a", key -> map.put(key, "a").then(map.get(key))),
+                emits("a", key -> map.put(key, "a", HOUR).then(map.getAndRemove(key))),
+                emits(true, key -> map.putIfAbsent(key, "a").then(map.remove(key))),
+                emits(true, key -> map.putIfAbsent(key, "a", HOUR).then(map.compareAndSet(key, "a", null))),
+                emits(false, key -> map.compareAndSet(key, "a", "b", HOUR)),
+                emits("a", key -> map.update("shared", value -> "a")),
+                // A function may block.
+                emits(
+                        "a",
+                        key -> map.update(
+                                key, value -> Mono.delay(MOMENT).thenReturn("a").block(), HOUR)),
+                key -> node.atomicMap("atomic", TEXT, rule).get(key),
+                key -> node.atomicMap("atomic", TEXT, rule, options).get(key),
+                key -> node.atomicMap("atomic", TEXT, TEXT, rule).get(key),
+                key -> node.atomicMap("atomic", TEXT, TEXT, rule, options).get(key));
     }
 
     private static void schedules(ContendedCluster cluster) {

@@ -10,7 +10,7 @@ import reactor.core.publisher.Mono;
  * A map whose calls are atomic across the cluster. Under {@link Replicas#majority()} each key is linearizable: every
  * call takes effect exactly once, at one moment between its subscription and its result.
  *
- * <p>A call starts when it is subscribed to, and signals on a thread that may block. If it is not decided within 10 s,
+ * <p>A call starts when it is subscribed to and the node has started, and signals on a thread that may block. If it is not decided within 10 s,
  * it fails with an {@link AtomicCallException}, which says whether it may have taken effect. A cancelled call may have too.
  * A write that would exceed the memory budget fails with a {@link StateFullException}, and a call that needs a value
  * which cannot be decoded with an {@link UnreadableEntryException}. Neither changes the key.

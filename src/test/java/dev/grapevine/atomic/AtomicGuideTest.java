@@ -146,6 +146,27 @@ class AtomicGuideTest {
     }
 
     @Test
+    void aCallThatIsSubscribedToBeforeTheStartWaitsForIt() {
+        try (Grapevine node = Grapevine.builder("early").bind("127.0.0.1:0").build()) {
+            StepVerifier.create(new Checkout(node, node.leases(Replicas.all())).nextOrderNumber())
+                    .then(() -> node.start().block(Duration.ofSeconds(20)))
+                    .expectNext(1L)
+                    .expectComplete()
+                    .verify(Duration.ofSeconds(20));
+        }
+    }
+
+    @Test
+    void aCallThatWaitsForTheStartFailsWithoutEffectIfTheNodeIsClosed() {
+        Grapevine node = Grapevine.builder("never").build();
+
+        StepVerifier.create(new Checkout(node, node.leases(Replicas.all())).nextOrderNumber())
+                .then(node::close)
+                .expectErrorMessage("A call on atomic map 'numbers' failed without effect: The node has stopped")
+                .verify(Duration.ofSeconds(20));
+    }
+
+    @Test
     void theGuidePrintsThisExample() throws IOException {
         String source = Files.readString(Path.of("src/test/java/dev/grapevine/atomic/AtomicGuideTest.java"));
         String page = Files.readString(Path.of("docs/guide/atomic-maps.md"));

@@ -241,24 +241,29 @@ final class AtomicLoop {
     }
 
     private String describe(Reason reason, @Nullable Throwable cause) {
-        if (reason == Reason.TIMEOUT && mayBeStale()) {
-            return "a member whose disk may have newer values has not started. It is awaited for a minute";
-        }
         Throwable specific = cause instanceof NotConfirmedException ? cause.getCause() : cause;
         if (specific != null) {
             return String.valueOf(specific.getMessage());
         }
         return switch (reason) {
             case TIMEOUT, UNCONFIRMED ->
-                rule + " did not decide it within " + AtomicCore.TIMEOUT.toSeconds() + " s. "
-                        + node.views()
-                                .quorum()
-                                .explainNoMajority(
-                                        node.views().members().members().size());
+                "it was not decided within " + AtomicCore.TIMEOUT.toSeconds() + " s. " + explainTimeout();
             case NO_RECEIPT -> "the key was purged or changed by many members while this one was paused or cut off";
             case UNREADABLE -> "the key was written by a newer version of Grapevine, or as another data type";
             case CANCELLED, STOPPED -> StoppedErrors.MESSAGE;
         };
+    }
+
+    private String explainTimeout() {
+        Throwable disk = node.storage().requiresSync() ? node.storage().logFailure() : null;
+        if (disk != null) {
+            return "This member's disk has failed: " + disk.getMessage();
+        } else if (mayBeStale()) {
+            return "A member whose disk may have newer values has not started, and is awaited for a minute";
+        }
+        int present = node.views().members().members().size();
+        return "It needs " + rule + ", and the key's update functions must return. "
+                + node.views().quorum().explainNoMajority(present);
     }
 
     static AtomicCallException failure(String name, String reason, boolean isInDoubt, @Nullable Throwable cause) {

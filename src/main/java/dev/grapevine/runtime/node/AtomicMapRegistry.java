@@ -52,12 +52,20 @@ public final class AtomicMapRegistry {
         return new AtomicMapView<>(map, keys, values, options, (key, length, mayBlock, operation) -> {
             AtomicLoop loop = loop(name);
             if (loop == null) {
-                String reason = node.ingress().isClosed() ? StoppedErrors.MESSAGE : "the node has not started";
-                return Mono.error(AtomicLoop.failure(name, reason, false, null));
+                return awaitStart(name).flatMap(started -> started.submit(key, length, mayBlock, operation));
             }
             node.ingress().joinEarly();
             return loop.submit(key, length, mayBlock, operation);
         });
+    }
+
+    /** Waits as the calls of ordinary maps do, so that a bean can subscribe while it is created. */
+    private Mono<AtomicLoop> awaitStart(String name) {
+        return node.ingress()
+                .bound()
+                .then(Mono.fromSupplier(() -> loop(name)))
+                .switchIfEmpty(Mono.error(StoppedErrors::create))
+                .onErrorMap(error -> AtomicLoop.failure(name, String.valueOf(error.getMessage()), false, error));
     }
 
     private synchronized void register(String name, Opened opened) {
