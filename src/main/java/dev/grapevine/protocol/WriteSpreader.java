@@ -52,7 +52,7 @@ final class WriteSpreader {
 
     WriteSpreader(
             Origin self,
-            RumorSettings settings,
+            NodeSettings settings,
             AntiEntropyCore stores,
             ClusterView cluster,
             RandomGenerator random,
@@ -60,14 +60,15 @@ final class WriteSpreader {
         this.self = self;
         this.stores = stores;
         this.cluster = cluster;
-        this.usesTrees = settings.strategy().equals(Strategy.TREES);
+        RumorSettings gossip = settings.rumors();
+        this.usesTrees = WriteTrees.areUsed(gossip, settings.tuning().bytesPerSecond());
         this.rumors = new RumorCore(
-                usesTrees ? settings.withStrategy(Strategy.RUMOR_MONGERING) : settings,
+                gossip.strategy().equals(Strategy.TREES) ? gossip.withStrategy(Strategy.RUMOR_MONGERING) : gossip,
                 new LinkedPartners(cluster.peers(), random),
                 this::heard,
                 random,
                 now);
-        this.trees = new WriteTrees(settings, cluster.peers(), treeNeighbours);
+        this.trees = new WriteTrees(gossip, cluster.peers(), treeNeighbours);
         this.pullsUntil = now.nanos();
     }
 

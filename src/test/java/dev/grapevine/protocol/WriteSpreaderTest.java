@@ -18,17 +18,19 @@ import dev.grapevine.protocol.frame.EpidemicFrame.Rumor;
 import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.peer.FakeCluster;
-import dev.grapevine.protocol.rumor.RumorSettings;
 import dev.grapevine.protocol.rumor.Strategy;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.StoreStack;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Ann writes, and Ben is this member's other neighbour. */
 @NullMarked
@@ -49,7 +51,10 @@ class WriteSpreaderTest {
             new StoreStack(SELF, cluster, AntiEntropySettings.defaults(), new SplittableRandom(1), now);
 
     private WriteSpreader spreader(Strategy strategy, int versionOfBen) {
-        RumorSettings settings = RumorSettings.defaults().withStrategy(strategy);
+        return spreader(NodeSettings.defaults().withRumors(rumors -> rumors.withStrategy(strategy)), versionOfBen);
+    }
+
+    private WriteSpreader spreader(NodeSettings settings, int versionOfBen) {
         WriteSpreader spreader = new WriteSpreader(SELF, settings, stack.stores, cluster, new SplittableRandom(1), now);
         stack.present(Set.of(SELF, ANN, BEN, CLE));
         for (Origin peer : List.of(ANN, BEN)) {
@@ -134,6 +139,30 @@ class WriteSpreaderTest {
                         .number(batch)
                         .sequence())
                 .isEqualTo(1);
+    }
+
+    static List<NodeSettings> tunedSettings() {
+        NodeSettings defaults = NodeSettings.defaults();
+        return List.of(
+                defaults.withRumors(rumors -> rumors.withFanout(2)),
+                defaults.withRumors(rumors -> rumors.withInterval(Duration.ofMillis(200))),
+                defaults.withRumors(rumors -> rumors.withRestInterval(Duration.ofSeconds(1))),
+                defaults.withRumors(rumors -> rumors.withMaxRumors(100)),
+                defaults.withRumors(rumors -> rumors.withMaxBytes(100_000)),
+                defaults.withRumors(rumors -> rumors.withMaxKnown(100)),
+                defaults.withTuning(tuning -> tuning.withBytesPerSecond(100_000)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("tunedSettings")
+    void tunedRumorsOrAGossipBudgetKeepRumorMongering(NodeSettings settings) {
+        WriteSpreader spreader = spreader(settings, ProtocolVersion.CURRENT);
+        Operations batch = new Operations("prices", List.of(WRITE));
+        stack.receive(ANN, batch, now, effects::add);
+        spreader.written("prices", WRITE, effects::add);
+
+        assertThat(spreader.number(batch)).isEqualTo(batch);
+        assertThat(gossip(spreader, 5)).contains(new Offer(List.of(new Rumor("prices", WRITE, 0)), true, true));
     }
 
     @Test

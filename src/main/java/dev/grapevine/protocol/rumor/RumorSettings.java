@@ -7,8 +7,8 @@ import java.time.Duration;
 /**
  * Limits and timing of the gossip that spreads writes in partial-view mode.
  *
- * @param strategy how rumors spread and when they stop; default {@link Strategy#TREES}, which uses only
- *     {@code interval} and {@code maxBytes} unless members of 0.8.0 run
+ * @param strategy how rumors spread and when they stop; default {@link Strategy#TREES}, which acts as
+ *     {@link Strategy#RUMOR_MONGERING} if any other value differs from its default, or gossip has a budget
  * @param fanout number of peers that each member contacts per round; default 1. From 1 to 16
  * @param interval duration of a round; default 100 ms
  * @param restInterval how often a member without active rumors polls others, if its strategy pulls; default 500 ms.

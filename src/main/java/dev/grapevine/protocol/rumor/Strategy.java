@@ -45,7 +45,8 @@ public record Strategy(Direction direction, StopRule stop, Judgement judgement, 
 
     /**
      * Pushes each write once, along a broadcast tree, instead of spreading it in rounds. This is the default. Members of
-     * 0.8.0 get the writes by {@link #RUMOR_MONGERING}.
+     * 0.8.0 get the writes by {@link #RUMOR_MONGERING}. A member uses that strategy instead of this one if it changes any
+     * other of the {@link RumorSettings}, or has a gossip budget.
      *
      * @since 0.9.0
      */

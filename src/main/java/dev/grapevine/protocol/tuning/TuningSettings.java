@@ -9,7 +9,7 @@ package dev.grapevine.protocol.tuning;
  * @param bytesPerSecond the gossip budget of this node, half for membership rumors and half for rumors of writes; default
  *     0, which is unlimited. Urgent rumors are always sent, and delay later rounds. Probes, piggybacked rumors, topics
  *     and anti-entropy are not counted. At the minimum of 1 KiB, the start of hundreds of members takes minutes to
- *     propagate
+ *     propagate. With a budget, this node's writes spread as rumors, and not along a tree
  * @param topicBytesPerSecond the budget of this node for topic traffic other than the messages themselves, an eighth
  *     for digests and the rest for retransmissions; default 0, which is unlimited. Chunks of large messages, which
  *     every receiver fetches, and the initial digests on a new link are not counted. If the budget is below the rate at

@@ -102,6 +102,11 @@ public final class WriteTrees {
         this.maxBytes = settings.maxBytes();
     }
 
+    /** Returns whether a member's own writes take its tree. One that tunes or budgets its rumors relies on them. */
+    public static boolean areUsed(RumorSettings settings, long gossipBudget) {
+        return settings.equals(RumorSettings.defaults()) && gossipBudget == 0;
+    }
+
     /** Forwards another member's valid batch, and returns whether it is new. */
     public boolean receive(Origin from, Origin writer, Operations batch, long now, Effects out) {
         Tree tree = open(writer);

@@ -5,15 +5,16 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.leases.ClaimKey;
 import dev.grapevine.protocol.leases.ContentionDelay;
 import dev.grapevine.protocol.leases.LeaseCore;
 import dev.grapevine.protocol.leases.LeaseEffect;
-import dev.grapevine.protocol.rumor.Strategy;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Input.Confirm.What;
 import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.writes.WriteTrees;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
@@ -89,10 +90,11 @@ public record LeaseNodeAdapter(
         if (!node.views().isPartial()) {
             return null;
         }
+        NodeSettings settings = node.config().settings();
         return Duration.ofNanos(ContentionDelay.of(
                 ClaimKey.ownerOf(self().origin()),
                 members().size(),
-                node.config().settings().rumors().strategy().equals(Strategy.TREES)));
+                WriteTrees.areUsed(settings.rumors(), settings.tuning().bytesPerSecond())));
     }
 
     @Override
