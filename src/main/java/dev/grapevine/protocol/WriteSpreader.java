@@ -68,7 +68,7 @@ final class WriteSpreader {
                 this::heard,
                 random,
                 now);
-        this.trees = new WriteTrees(gossip, cluster.peers(), treeNeighbours);
+        this.trees = new WriteTrees(gossip, cluster.peers(), treeNeighbours, cluster::overload);
         this.pullsUntil = now.nanos();
     }
 

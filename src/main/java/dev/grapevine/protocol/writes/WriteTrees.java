@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.IntSupplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Unlike the trees of topics, these start without edges, because a flood would cost a rare writer a copy per link.
  * A member announces a batch once on each link, and a neighbour without a parent grafts the first announcer. A member
- * that loses its parent detaches from all neighbours, so that they announce again and its children do the same.
+ * that loses its parent detaches from its neighbours, so that they announce again and its children do the same.
  *
  * <p>The neighbours are reminded of each batch in turn, and replace a parent that has gone silent. A few missing batches
  * are requested once. Nothing is ordered or retransmitted beyond that, because anti-entropy repairs what the trees miss.
@@ -68,6 +69,11 @@ public final class WriteTrees {
             this.writer = writer;
         }
 
+        /** A tree at rest announces its next batch on all links, so a neighbour that loses its parent need not say so. */
+        boolean isAtRest() {
+            return batches.isEmpty();
+        }
+
         Position position() {
             return new Position(writer, last);
         }
@@ -80,6 +86,7 @@ public final class WriteTrees {
 
     private final MemberView members;
     private final List<Origin> neighbours;
+    private final IntSupplier overload;
     private final long interval;
     private final long maxBytes;
     private final Map<Origin, Tree> trees = new LinkedHashMap<>();
@@ -95,9 +102,10 @@ public final class WriteTrees {
      *
      * @param neighbours a live view of the neighbours that take part
      */
-    public WriteTrees(RumorSettings settings, MemberView members, List<Origin> neighbours) {
+    public WriteTrees(RumorSettings settings, MemberView members, List<Origin> neighbours, IntSupplier overload) {
         this.members = members;
         this.neighbours = neighbours;
+        this.overload = overload;
         this.interval = settings.interval().toNanos() / 2; // a change of parent takes two rounds
         this.maxBytes = settings.maxBytes();
     }
@@ -115,6 +123,9 @@ public final class WriteTrees {
         }
         if (from.equals(writer)) {
             tree.parent = writer;
+        }
+        if (tree.isAtRest()) {
+            tree.notified.clear();
         }
         if (batch.sequence() <= tree.lastEvicted || tree.batches.putIfAbsent(batch.sequence(), batch) != null) {
             // A former parent is kept until now, since it may still supply the batches before the change.
@@ -182,13 +193,15 @@ public final class WriteTrees {
             if (tree == null || position.sequence() <= tree.last) {
                 continue;
             }
-            if (tree.parent == null) {
+            // The writer's copy takes one hop, so it is overtaken only if it was lost. A longer lag is a backlog.
+            boolean isLost = tree.writer.equals(tree.parent) && position.sequence() == tree.last + 1;
+            if (tree.parent == null || isLost) {
                 tree.parent = from;
                 // What precedes the first announcement comes with the initial sync.
                 grafts.add(tree.last == 0 ? new Position(tree.writer, position.sequence() - 1) : tree.position());
             } else {
                 planRound(now);
-                candidates.putIfAbsent(tree, new Candidate(from, now + interval));
+                candidates.putIfAbsent(tree, new Candidate(from, afterRound(now)));
             }
         }
         send(from, Kind.GRAFT, grafts, out);
@@ -218,7 +231,7 @@ public final class WriteTrees {
             Tree tree = trees.get(position.writer());
             if (tree != null) {
                 detach(tree, from, orphaned);
-                if (tree.last > position.sequence() && !tree.batches.isEmpty()) {
+                if (tree.last > position.sequence() && !tree.isAtRest()) {
                     ahead.add(tree.position());
                 }
             }
@@ -246,12 +259,15 @@ public final class WriteTrees {
     /** Dissolves the subtrees too, because all neighbours of a member near the writer may be its descendants. */
     private void reopen(List<Tree> orphaned, Effects out) {
         Set<Origin> peers = new LinkedHashSet<>(neighbours);
-        for (Tree tree : orphaned) {
-            peers.addAll(tree.children);
-            tree.children.clear();
+        orphaned.forEach(tree -> peers.addAll(tree.children));
+        for (Origin peer : peers) {
+            List<Position> positions = orphaned.stream()
+                    .filter(tree -> !tree.isAtRest() || tree.children.contains(peer))
+                    .map(Tree::position)
+                    .toList();
+            send(peer, Kind.DETACH, positions, out);
         }
-        List<Position> positions = orphaned.stream().map(Tree::position).toList();
-        peers.forEach(peer -> send(peer, Kind.DETACH, positions, out));
+        orphaned.forEach(tree -> tree.children.clear());
     }
 
     private boolean isIdle() {
@@ -260,8 +276,13 @@ public final class WriteTrees {
 
     private void planRound(long now) {
         if (isIdle()) {
-            nextRound = now + interval;
+            nextRound = afterRound(now);
         }
+    }
+
+    /** Under overload, the reminders would delay the batches that are still on their way. */
+    private long afterRound(long now) {
+        return now + interval * (overload.getAsInt() + 1);
     }
 
     /** Returns the nanoseconds until the next round. Evictions need no tick of their own. */
@@ -272,12 +293,12 @@ public final class WriteTrees {
     public void tick(long now, Effects out) {
         evict(now);
         if (trees.size() > members.present().size()) {
-            trees.values().removeIf(tree -> tree.batches.isEmpty() && !members.isPresent(tree.writer));
+            trees.values().removeIf(tree -> tree.isAtRest() && !members.isPresent(tree.writer));
         }
         if (untilTick(now) > 0) {
             return;
         }
-        nextRound = now + interval;
+        nextRound = afterRound(now);
         candidates.forEach((tree, candidate) -> {
             if (now - candidate.due >= 0) {
                 tree.parent = candidate.peer;

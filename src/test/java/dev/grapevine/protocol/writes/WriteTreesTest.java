@@ -37,8 +37,9 @@ class WriteTreesTest {
 
     private static final Origin WRITER = origin(9);
 
+    private final FakeCluster cluster = new FakeCluster(WRITER::equals);
     private final WriteTrees trees = new WriteTrees(
-            RumorSettings.defaults().withMaxBytes(20_000), new FakeCluster(WRITER::equals), List.of(ANN, BEN, CLE));
+            RumorSettings.defaults().withMaxBytes(20_000), cluster, List.of(ANN, BEN, CLE), cluster::overload);
     private long now;
 
     private static Operations batch(long sequence, int bytes) {
@@ -135,6 +136,27 @@ class WriteTreesTest {
     }
 
     @Test
+    void anOverloadedMemberWaitsLongerToRemindAndToReplaceItsParent() {
+        attach();
+        cluster.overload = 2;
+        receive(ANN, 2);
+        receive(CLE, ANNOUNCE, 3);
+
+        assertThat(after(149)).isEmpty();
+        assertThat(after(1)).containsExactly(send(CLE, GRAFT, 2), send(BEN, ANNOUNCE, 2));
+        assertThat(trees.untilTick(now)).isEqualTo(150_000_000);
+    }
+
+    @Test
+    void aBatchThatOvertakesTheWritersCopyIsGraftedAtOnceButABacklogIsNot() {
+        receive(WRITER, 1);
+
+        assertThat(receive(BEN, ANNOUNCE, 3)).isEmpty();
+        assertThat(receive(ANN, ANNOUNCE, 2)).containsExactly(send(ANN, GRAFT, 1));
+        assertThat(receive(CLE, ANNOUNCE, 2)).isEmpty();
+    }
+
+    @Test
     void aParentThatLagsButDeliversIsKept() {
         attach();
         receive(CLE, ANNOUNCE, 9);
@@ -163,6 +185,24 @@ class WriteTreesTest {
         assertThat(receive(ANN, DETACH, 1)).isEmpty();
         assertThat(receive(CLE, ANNOUNCE, 2)).containsExactly(send(CLE, GRAFT, 1));
         assertThat(receive(CLE, 2)).doesNotContain(push(BEN, 2));
+    }
+
+    @Test
+    void aTreeAtRestDetachesOnlyItsChildren() {
+        attach();
+        after(5_000);
+
+        assertThat(receive(ANN, DETACH, 1)).containsExactly(send(BEN, DETACH, 1));
+        assertThat(receive(CLE, ANNOUNCE, 2)).containsExactly(send(CLE, GRAFT, 1));
+    }
+
+    @Test
+    void theFirstBatchAfterARestIsAnnouncedAgain() {
+        attach();
+        after(5_000);
+
+        assertThat(receive(ANN, 2)).containsExactly(push(BEN, 2), send(CLE, ANNOUNCE, 2));
+        assertThat(receive(ANN, 3)).containsExactly(push(BEN, 3));
     }
 
     @Test
