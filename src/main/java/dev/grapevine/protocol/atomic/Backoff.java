@@ -27,8 +27,16 @@ final class Backoff {
     private long awaitedUntil;
     private int losses;
 
+    /** How long the last functions took. */
+    long evaluationNanos;
+
     Backoff(AtomicCore core) {
         this.core = core;
+    }
+
+    void reset() {
+        awaited = null;
+        losses = 0;
     }
 
     private boolean isContended() {
@@ -78,7 +86,7 @@ final class Backoff {
 
     /** A round takes up to three exchanges and an evaluation. The estimate doubles with each loss. */
     private long roundNanos() {
-        return (4 * core.exchangeNanos) << Math.min(losses, 12);
+        return (4 * core.exchangeNanos + 2 * evaluationNanos) << Math.min(losses, 12);
     }
 
     /** On a slow network, even an undisturbed round exceeds the usual limits. */

@@ -2,12 +2,16 @@ package dev.grapevine.protocol.atomic;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.atomic.AtomicCall.Result;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongSupplier;
 
 /** Applies a batch of calls to a value, in order. It shares no mutable state with the core while it runs. */
 public final class Evaluation {
+
+    private static final long MAX_NANOS = Duration.ofMillis(20).toNanos();
 
     final Bytes key;
     final List<AtomicCall> calls;
@@ -15,6 +19,7 @@ public final class Evaluation {
     private final long wallMillis;
     private final boolean isExpired;
     AtomicValue value;
+    long tookNanos;
 
     Evaluation(Bytes key, List<AtomicCall> calls, AtomicValue stored, long wallMillis) {
         this.key = key;
@@ -34,8 +39,11 @@ public final class Evaluation {
         return isExpired || results.values().stream().anyMatch(Result::isChange);
     }
 
-    public void run() {
-        for (AtomicCall call : calls) {
+    /** Applies at least one call. Those that are left after a short time wait for the next round, as rivals do. */
+    public void run(LongSupplier nanos) {
+        long start = nanos.getAsLong();
+        for (int index = 0; index < calls.size() && tookNanos < MAX_NANOS; index++) {
+            AtomicCall call = calls.get(index);
             try {
                 AtomicValue written = call.operation.apply(value, wallMillis);
                 results.put(call, new Result(value, written, null));
@@ -43,6 +51,7 @@ public final class Evaluation {
             } catch (Throwable error) { // it must not take the other calls with it
                 results.put(call, new Result(value, null, error));
             }
+            tookNanos = nanos.getAsLong() - start;
         }
     }
 }

@@ -16,6 +16,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +56,8 @@ final class Proposer {
     }
 
     private static final int MAX_BATCH = 256;
+    private static final long LATEST_START_NANOS =
+            AtomicCore.TIMEOUT.minusMillis(500).toNanos();
 
     /** A stale replica costs one verification. Beyond that the key is busy, and a read takes a round like a write. */
     private static final int MAX_VERIFICATIONS = 2;
@@ -76,7 +79,7 @@ final class Proposer {
 
     private @Nullable Evaluation evaluation;
     private boolean isEvaluated;
-    private Backoff backoff;
+    private final Backoff backoff;
     private int verifications;
 
     Proposer(Bytes key, AtomicCore core) {
@@ -89,8 +92,13 @@ final class Proposer {
         return calls;
     }
 
-    /** Accepts an evaluation that has run or that is given up, and returns whether this proposer was waiting for it. */
+    /** Accepts an evaluation that has run, and returns whether this proposer was waiting for it. */
     boolean evaluated(Evaluation ended) {
+        backoff.evaluationNanos = ended.tookNanos;
+        return endWait(ended);
+    }
+
+    private boolean endWait(Evaluation ended) {
         boolean isAwaited = ended.equals(evaluation) && !isEvaluated;
         isEvaluated |= isAwaited;
         return isAwaited;
@@ -100,7 +108,7 @@ final class Proposer {
     boolean remove(AtomicCall call) {
         calls.remove(call);
         Evaluation running = evaluation;
-        return running != null && !isEvaluated && running.calls.contains(call) && evaluated(running);
+        return running != null && !isEvaluated && running.calls.contains(call) && endWait(running);
     }
 
     /** Abandons the round, whose exchange has failed. */
@@ -147,9 +155,9 @@ final class Proposer {
             return Wait.NOTHING;
         }
         if (mayVerify() && current.isSettled()) {
-            Evaluation trial = new Evaluation(key, batch(Map.of()), current.value(), now.wallMillis());
+            Evaluation trial = new Evaluation(key, batch(Map.of(), now), current.value(), now.wallMillis());
             if (!trial.mayBlock()) {
-                trial.run();
+                trial.run(now::nanos);
                 if (!trial.hasChanges()) {
                     return verify(current, trial);
                 }
@@ -203,7 +211,7 @@ final class Proposer {
     }
 
     private Wait evaluate(Time now) {
-        Evaluation next = new Evaluation(key, batch(adopted()), basis.value(), now.wallMillis());
+        Evaluation next = new Evaluation(key, batch(adopted(), now), basis.value(), now.wallMillis());
         evaluation = next;
         phase = Phase.EVALUATING;
         isEvaluated = !next.mayBlock();
@@ -211,12 +219,15 @@ final class Proposer {
             core.emit(new AtomicEffect.Evaluate(next));
             return Wait.EVALUATION;
         }
-        next.run();
+        next.run(now::nanos);
         return propose(next);
     }
 
-    private List<AtomicCall> batch(Map<AtomicCall, Result> adopted) {
+    /** Behind a backlog, the oldest calls would time out during each evaluation, and so void it. */
+    private List<AtomicCall> batch(Map<AtomicCall, Result> adopted, Time now) {
+        Predicate<AtomicCall> hasTime = call -> now.nanos() - call.submittedAt < LATEST_START_NANOS;
         return calls.stream()
+                .filter(calls.stream().anyMatch(hasTime) ? hasTime : call -> true)
                 .filter(call -> !adopted.containsKey(call))
                 .limit(MAX_BATCH)
                 .toList();
@@ -257,7 +268,7 @@ final class Proposer {
         results.forEach(core::complete);
         proposed.values().forEach(lost -> lost.keySet().forEach(call -> call.isProposed = false));
         proposed.clear();
-        backoff = new Backoff(core);
+        backoff.reset();
         verifications = 0;
     }
 }

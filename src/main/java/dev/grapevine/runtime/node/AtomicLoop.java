@@ -214,7 +214,7 @@ final class AtomicLoop {
     private void signal(AtomicEffect effect) {
         if (effect instanceof AtomicEffect.Evaluate evaluate) {
             users.add(() -> {
-                evaluate.evaluation().run();
+                evaluate.evaluation().run(node.config().environment().nanos());
                 post(now -> core.evaluated(evaluate.evaluation()));
             });
         } else if (effect instanceof AtomicEffect.Conflict) {

@@ -211,6 +211,42 @@ class AtomicCoreTest {
         assertThat(call(rival, Operation.READ)).isEqualTo("b");
     }
 
+    private Operation slowly(Operation operation) {
+        return (current, now) -> {
+            slow.nanos += TimeUnit.MILLISECONDS.toNanos(5);
+            return operation.apply(current, now);
+        };
+    }
+
+    @Test
+    void aRoundTakesOnlyAsManySlowCallsAsARivalWaitsFor() {
+        for (int call = 0; call < 200; call++) {
+            submit(slow, slowly(append("a")), true);
+        }
+        slow.step();
+        for (int wait = 0; wait < 3; wait++) {
+            proceed(slow);
+        }
+
+        assertThat(kinds()).filteredOn("Completed"::equals).hasSize(4);
+    }
+
+    @Test
+    void callsStillCompleteWhileOthersTimeOutBehindABacklog() {
+        for (int round = 0; round < 2_000; round++) {
+            if (round == 1_800) {
+                effects.clear();
+            }
+            for (int call = 0; call < 5; call++) {
+                slow.nanos += TimeUnit.MILLISECONDS.toNanos(1);
+                submit(slow, slowly((current, now) -> new AtomicValue(KEY, now + slow.nanos)), true);
+            }
+            proceed(slow);
+        }
+
+        assertThat(kinds()).contains("Failed").filteredOn("Completed"::equals).hasSizeGreaterThan(200);
+    }
+
     @Test
     void writesThatCancelEachOtherOutStillTakeARound() {
         submit(slow, append("a"), false);

@@ -69,7 +69,7 @@ final class ModelCluster {
                 } else if (effect instanceof AtomicEffect.Exchange) {
                     exchange();
                 } else if (effect instanceof AtomicEffect.Evaluate evaluate) {
-                    pending.add(evaluate.evaluation()::run);
+                    pending.add(() -> evaluate.evaluation().run(() -> nanos));
                     pending.add(() -> core.evaluated(evaluate.evaluation()));
                 }
                 effects.accept(effect);
