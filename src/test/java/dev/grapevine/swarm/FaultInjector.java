@@ -1,6 +1,7 @@
 package dev.grapevine.swarm;
 
 import static dev.grapevine.swarm.Audit.unless;
+import static dev.grapevine.swarm.Audit.upTo;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.simulation.Partition;
@@ -258,6 +259,14 @@ final class FaultInjector {
                                                         ? Timeline.RECOVERY
                                                         : 0)
                                 && !timeline.isHealthy(other, instance.leftAt))),
+                upTo(
+                        "its atomic calls waited for a majority",
+                        () -> run.plan.has(Feature.ATOMIC_MAPS)
+                                && took <= 13_000
+                                && run.voters
+                                        .unlessMinoritySince(instance.leftAt)
+                                        .applies()
+                                        .getAsBoolean()),
                 unless("no other member stayed", () -> timeline.servingSince(instance.leftAt)
                         .isEmpty()));
         cluster.stop(instance.host);

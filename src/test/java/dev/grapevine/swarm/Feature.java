@@ -42,10 +42,12 @@ enum Feature {
     SPRING_CACHES,
     /** The log of recent operations is too short for most repairs, as it is after many writes. */
     SHORT_LOG,
+    /** With {@link #EXPECTED_MEMBERS}. */
+    ATOMIC_MAPS,
     /** Instances call more often, and until the moment that they stop. */
     BUSY;
 
-    /** The features that have a workload. */
+    /** The features that have a workload. Append new ones, so that the seeds of CI keep their plans. */
     static final List<Feature> WORKLOADS = List.of(
             TOPICS,
             BACKPRESSURE,
@@ -61,5 +63,6 @@ enum Feature {
             CAUSAL_TOPICS,
             BROWSER_STREAMS,
             SESSIONS,
-            SPRING_CACHES);
+            SPRING_CACHES,
+            ATOMIC_MAPS);
 }

@@ -18,8 +18,14 @@ final class PlanGenerator {
     private static final List<Kind> KINDS = List.of(Kind.values());
     private static final int KINDS_IN_TURN = 3;
 
-    /** Within so many consecutive seeds, the aimed plans bring every workload together with every kind of fault. */
-    static final int CYCLE = Feature.WORKLOADS.size() * ((KINDS.size() + KINDS_IN_TURN - 1) / KINDS_IN_TURN);
+    private static final int TURNS_FOR_ALL_KINDS = (KINDS.size() + KINDS_IN_TURN - 1) / KINDS_IN_TURN;
+    private static final int TURNS = 2 * TURNS_FOR_ALL_KINDS;
+
+    /** Within so many consecutive seeds, the aimed plans bring every workload together with every kind of fault twice. */
+    static final int CYCLE = Feature.WORKLOADS.size() * TURNS;
+
+    /** These alternate. Each later workload has its seeds at the end of a cycle, so that the known ones keep their plans. */
+    private static final List<Feature> ALTERNATING = Feature.WORKLOADS.subList(0, 15);
 
     /** The protocols' timeouts: from the read lease, over suspicions and leases, to the removal of a whole side. */
     private static final List<Long> TIMEOUTS =
@@ -74,13 +80,16 @@ final class PlanGenerator {
     /** One or two busy workloads, and dozens of aimed faults of a few kinds. The workloads and the kinds take turns. */
     static Plan aimed(long seed) {
         SimulationRandom random = SimulationRandom.derive(seed, "aimed plan");
-        long turn = seed / Feature.WORKLOADS.size();
+        int position = Math.floorMod(seed - 1, CYCLE);
+        boolean alternates = position < ALTERNATING.size() * TURNS;
+        int turn = alternates ? (position + 1) / ALTERNATING.size() : position % TURNS;
+        Feature workload = Feature.WORKLOADS.get(alternates ? (position + 1) % ALTERNATING.size() : position / TURNS);
         List<Kind> kinds = new ArrayList<>();
         for (int i = 0; i < KINDS_IN_TURN; i++) {
-            kinds.add(KINDS.get((int) ((turn + (long) i * (CYCLE / Feature.WORKLOADS.size())) % KINDS.size())));
+            kinds.add(KINDS.get((turn + i * TURNS_FOR_ALL_KINDS) % KINDS.size()));
         }
         kinds.add(pick(List.of(Kind.PARTITION, Kind.PAUSE), random));
-        Set<Feature> features = drawFeatures(Feature.WORKLOADS.get((int) (seed % Feature.WORKLOADS.size())), random);
+        Set<Feature> features = drawFeatures(workload, random);
         if (kinds.contains(Kind.FULL_DISK) || kinds.contains(Kind.LOSE_DISK)) {
             features.add(Feature.STORAGE);
         }
@@ -106,7 +115,7 @@ final class PlanGenerator {
     private static Set<Feature> drawFeatures(Feature workload, SimulationRandom random) {
         Set<Feature> features = EnumSet.of(workload, Feature.BUSY);
         if (random.nextInt(4) == 0) {
-            features.add(pick(Feature.WORKLOADS, random));
+            features.add(pick(ALTERNATING, random));
         }
         for (Feature setting : List.of(
                 Feature.EXPECTED_MEMBERS,
@@ -124,7 +133,7 @@ final class PlanGenerator {
                 features.add(setting);
             }
         }
-        if (features.contains(Feature.CONFIRMED_WRITES)) {
+        if (features.contains(Feature.CONFIRMED_WRITES) || features.contains(Feature.ATOMIC_MAPS)) {
             features.add(Feature.EXPECTED_MEMBERS);
         }
         return features;

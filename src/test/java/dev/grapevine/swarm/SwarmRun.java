@@ -81,6 +81,7 @@ final class SwarmRun {
         use(plan.has(Feature.BROWSER_STREAMS), BrowserStreamWorkload::new);
         use(plan.has(Feature.SESSIONS), SessionWorkload::new);
         use(plan.has(Feature.SPRING_CACHES), SpringCacheWorkload::new);
+        use(plan.has(Feature.ATOMIC_MAPS) && plan.has(EXPECTED_MEMBERS), AtomicMapWorkload::new);
     }
 
     private void use(boolean isUsed, Function<SwarmRun, Workload> workload) {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 class SwarmTest {
 
-    private static final int AIMED_CI_SEEDS = 2 * PlanGenerator.CYCLE;
+    private static final int AIMED_CI_SEEDS = PlanGenerator.CYCLE;
 
     private static final Audit TOTAL = new Audit();
 
