@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
 import reactor.core.publisher.Flux;
@@ -42,7 +43,7 @@ final class LockingMember {
     static final int LOCKS = 2_048;
     static final int SAMPLES = 16;
 
-    private static final String CLUSTER = "locking";
+    static final String CLUSTER = "locking";
     private static final Duration WAIT = Duration.ofMinutes(5);
 
     private final AtomicInteger granted = new AtomicInteger();
@@ -50,6 +51,7 @@ final class LockingMember {
 
     /** Name, address to listen on, seeds. */
     public static void main(String[] args) throws IOException {
+        String detours = System.getProperty(MemberMain.DETOURS);
         Grapevine node = Grapevine.builder(CLUSTER)
                 .name(args[0])
                 .bind(args[1])
@@ -57,7 +59,7 @@ final class LockingMember {
                 .expectedMembers(3)
                 .transport(new DetourTransport(
                         RSocketTransport.create(LinkLimits.DEFAULT, CLUSTER),
-                        MemberMain.parseDetours(System.getProperty(MemberMain.DETOURS))))
+                        detours == null ? Map.of() : MemberMain.parseDetours(detours)))
                 .build();
         node.membership().subscribe(event -> RollingMember.tell(event.type().toString(), event.member()));
         node.start().then(node.ready()).block(WAIT);
