@@ -5,7 +5,6 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.ReplicatedMap;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.reactive.RedisReactiveCommands;
-import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.BiFunction;
@@ -42,9 +41,9 @@ public final class LatestReadBenchmark {
      * Runs the comparison.
      *
      * @param args {@code --name value} pairs; {@code --redis} names the server's program if it is not on the PATH
-     * @throws IOException if a process fails
+     * @throws Exception if a process fails
      */
-    public static void main(String[] args) throws IOException {
+    public static void main(String[] args) throws Exception {
         Arguments arguments = new Arguments(args);
         if (!Broker.REDIS.takesPart(arguments)) {
             return;

@@ -17,7 +17,7 @@ final class Turns<K extends Enum<K>> implements AutoCloseable {
     /** Measures one system once, and returns a figure for each column. */
     @FunctionalInterface
     interface Round {
-        double[] measure(List<Host> hosts, int round) throws IOException;
+        double[] measure(List<Host> hosts, int round) throws IOException, InterruptedException;
     }
 
     private final Arguments arguments;
@@ -47,13 +47,24 @@ final class Turns<K extends Enum<K>> implements AutoCloseable {
         }
     }
 
-    void run(int warmups, int rounds, Round measurement) throws IOException {
+    void run(int warmups, int rounds, Round measurement) throws IOException, InterruptedException {
         for (int round = -arguments.number("warmups", warmups); round < arguments.number("rounds", rounds); round++) {
             for (var cluster : clusters.entrySet()) {
                 double[] figures = measurement.measure(cluster.getValue(), round);
                 for (int i = 0; round >= 0 && i < figures.length; i++) {
                     rows.get(cluster.getKey()).get(i).add(figures[i]);
                 }
+            }
+        }
+    }
+
+    void record(Recording recording) {
+        for (int i = 0; i < columns.size(); i++) {
+            for (var row : rows.entrySet()) {
+                recording.add(
+                        columns.get(i),
+                        row.getKey().name(),
+                        row.getValue().get(i).values());
             }
         }
     }

@@ -100,11 +100,19 @@ final class Host implements AutoCloseable {
 
     /** Freezes it with SIGSTOP, so that its connections stay open. */
     void freeze() throws IOException, InterruptedException {
-        if (new ProcessBuilder("sh", "-c", "kill -STOP " + process.pid())
+        signal("STOP");
+    }
+
+    void thaw() throws IOException, InterruptedException {
+        signal("CONT");
+    }
+
+    private void signal(String name) throws IOException, InterruptedException {
+        if (new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid())
                         .start()
                         .waitFor()
                 != 0) {
-            throw new IOException("Cannot stop process " + process.pid());
+            throw new IOException("Cannot send SIG" + name + " to process " + process.pid());
         }
     }
 
