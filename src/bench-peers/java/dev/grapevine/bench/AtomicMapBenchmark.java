@@ -77,7 +77,6 @@ public final class AtomicMapBenchmark {
             for (int run = 0; run < arguments.number("faults", 3); run++) {
                 compareFaults(arguments, run % Turns.MEMBERS, recording);
             }
-            recording.write(arguments);
         } finally {
             FileSystemUtils.deleteRecursively(ledgers);
         }
@@ -95,6 +94,7 @@ public final class AtomicMapBenchmark {
             turns.printRatio(UPDATE, Kind.GRAPEVINE, Kind.HAZELCAST_PROCESSOR, "at most 2");
             turns.printRatio(HOT, Kind.GRAPEVINE, Kind.HAZELCAST_PROCESSOR, "above 1");
             turns.record(recording);
+            recording.write(arguments);
         }
     }
 
@@ -116,6 +116,7 @@ public final class AtomicMapBenchmark {
             turns.run(0, 1, (hosts, round) -> faults(hosts, hosts.get(victim)));
             turns.printTable();
             turns.record(recording);
+            recording.write(arguments);
         }
     }
 
