@@ -18,7 +18,8 @@ import org.springframework.util.FileSystemUtils;
  * {@code replace}. Each caller is a thread that waits for its call. Every number is checked for a repeat.
  *
  * <p>Run: {@code mvn -Pbench,peers -Dbench.main=dev.grapevine.bench.AtomicMapBenchmark}. The default arguments are
- * {@code --warmups 30 --rounds 7 --millis 500 --faults 3}. {@code --record} names a file for the results.
+ * {@code --warmups 30 --rounds 7 --millis 500 --faults 3}. {@code --rounds 0} runs only the faults, and
+ * {@code --record} names a file for the results.
  *
  * <p>A single caller picks among 1,000 keys, a third of which its Hazelcast member owns. The hot key has 8 callers in
  * each process. Each run of the faults has new processes and another victim, which is frozen for 8 s, thawed, and then
@@ -29,7 +30,7 @@ import org.springframework.util.FileSystemUtils;
 public final class AtomicMapBenchmark {
 
     private static final String UPDATE = "increment: mean µs";
-    private static final String HOT = "hot key: thousand calls/s";
+    private static final String HOT = "hot key: calls/s";
     private static final String[] SPEEDS = {
         UPDATE,
         "increment: p50 µs",
@@ -73,7 +74,9 @@ public final class AtomicMapBenchmark {
                 given.with("ledgers", ledgers.toString()).with("options", MODULES + given.text("options", ""));
         Recording recording = new Recording();
         try {
-            compareSpeeds(arguments, recording);
+            if (arguments.number("rounds", 7) > 0) {
+                compareSpeeds(arguments, recording);
+            }
             for (int run = 0; run < arguments.number("faults", 3); run++) {
                 compareFaults(arguments, run % Turns.MEMBERS, recording);
             }
@@ -103,7 +106,7 @@ public final class AtomicMapBenchmark {
         double[] reads = figures(hosts.get(0).ask("get " + millis));
         tell(hosts, "load " + millis + " 8 0");
         Load hot = finish(hosts);
-        double[] others = {hot.succeeded() / millis, hot.longestMillis(), hot.failed(), repeats(hosts)};
+        double[] others = {hot.succeeded() * 1e3 / millis, hot.longestMillis(), hot.failed(), repeats(hosts)};
         return Stream.of(updates, reads, others)
                 .flatMapToDouble(DoubleStream::of)
                 .toArray();

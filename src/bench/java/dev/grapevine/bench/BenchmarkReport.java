@@ -64,37 +64,6 @@ public final class BenchmarkReport {
         report.summary();
         report.throughputPlot();
         clusterSizes();
-        atomicMaps();
-    }
-
-    private static void atomicMaps() throws IOException {
-        Recording run = read("atomic-maps");
-        List<List<String>> rows = new ArrayList<>();
-        rows.add(List.of("Measurement", GRAPEVINE, "Redis", "Hazelcast, entry processor", "Hazelcast, `replace` loop"));
-        for (String figure : List.of(
-                "increment: mean µs",
-                "increment: p99 µs",
-                "read: mean µs",
-                "hot key: thousand calls/s",
-                "hot key: longest call in ms",
-                "frozen member: longest call in ms",
-                "killed member: longest call in ms")) {
-            rows.add(row(
-                    figure,
-                    Stream.of("GRAPEVINE", "REDIS", "HAZELCAST_PROCESSOR", "HAZELCAST_REPLACE")
-                            .map(system -> (isAhead(run, figure, system) ? "**%s**" : "%s")
-                                    .formatted(cell(run, figure, system)))
-                            .toList()));
-        }
-        replace(SUMMARY, "atomic", rows);
-    }
-
-    private static boolean isAhead(Recording run, String figure, String peer) {
-        return run.systems(figure).contains(peer)
-                && new Comparison(figure, run, figure, "GRAPEVINE", List.of(peer))
-                                .ratio(peer)
-                                .median()
-                        < PARITY;
     }
 
     private static void clusterSizes() throws IOException, ParserConfigurationException {
