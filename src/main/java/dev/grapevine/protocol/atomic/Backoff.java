@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides when one member's calls may compete for a key. It affects only progress, never safety.
  *
- * <p>A member lets a rival's round finish. Once it has waited, it interrupts the next round, unless that one's calls have
+ * <p>A member lets a rival's round finish. Once it has waited for several, it interrupts the next round, unless that one's calls have
  * waited too. A busy member therefore cannot keep the key.
  */
 final class Backoff {
@@ -21,6 +21,11 @@ final class Backoff {
     private static final long MAX_STARVING_NANOS = Duration.ofMillis(750).toNanos();
 
     private static final long STARVING_AFTER_NANOS = Duration.ofSeconds(2).toNanos();
+
+    /** An interruption wastes a round, so a busy rival keeps the key for several. */
+    private static final int PATIENCE_EXCHANGES = 32;
+
+    private static final long MAX_PATIENCE_NANOS = Duration.ofMillis(50).toNanos();
 
     private final AtomicCore core;
     private @Nullable Ballot awaited;
@@ -50,7 +55,7 @@ final class Backoff {
     }
 
     /** Returns the nanoseconds until the register is worth another look, or 0 if a round may begin. */
-    long untilTurn(Register current, Time now) {
+    long untilTurn(Register current, long waitedNanos, Time now) {
         Ballot leader = current.highest();
         Promise rival = leader == null || leader.proposer() == core.self ? null : current.promise(leader);
         if (rival == null) {
@@ -58,7 +63,8 @@ final class Backoff {
         }
         boolean hasProposed = current.hasProposal(rival.ballot());
         if (!rival.ballot().equals(awaited)) {
-            if (!rival.isContended() && (hasProposed || isContended())) {
+            boolean isImpatient = waitedNanos >= Math.min(PATIENCE_EXCHANGES * core.exchangeNanos, MAX_PATIENCE_NANOS);
+            if (!rival.isContended() && (isContended() ? isImpatient : hasProposed)) {
                 return 0;
             }
             awaited = leader;

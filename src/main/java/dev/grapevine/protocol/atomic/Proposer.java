@@ -163,12 +163,12 @@ final class Proposer {
                 }
             }
         }
-        long untilTurn = backoff.untilTurn(current, now);
+        long waited = now.nanos() - calls.iterator().next().submittedAt;
+        long untilTurn = backoff.untilTurn(current, waited, now);
         if (untilTurn > 0) {
             return sleep(untilTurn, now);
         }
-        Promise promise =
-                backoff.promise(current, now.nanos() - calls.iterator().next().submittedAt);
+        Promise promise = backoff.promise(current, waited);
         ballot = promise.ballot();
         basis = current;
         phase = Phase.PROMISING;
