@@ -18,7 +18,7 @@ import org.springframework.util.FileSystemUtils;
  * {@code replace}. Each caller is a thread that waits for its call. Every number is checked for a repeat.
  *
  * <p>Run: {@code mvn -Pbench,peers -Dbench.main=dev.grapevine.bench.AtomicMapBenchmark}. The default arguments are
- * {@code --warmups 30 --rounds 7 --millis 500 --faults 3}. {@code --rounds 0} runs only the faults, and
+ * {@code --warmups 50 --rounds 7 --millis 500 --faults 3}. {@code --rounds 0} runs only the faults, and
  * {@code --record} names a file for the results.
  *
  * <p>A single caller picks among 1,000 keys, a third of which its Hazelcast member owns. The hot key has 8 callers in
@@ -92,7 +92,7 @@ public final class AtomicMapBenchmark {
                     turns.start(kind, AtomicMapHost.class);
                 }
             }
-            turns.run(30, 7, (hosts, round) -> speeds(hosts, arguments.number("millis", 500)));
+            turns.run(50, 7, (hosts, round) -> speeds(hosts, arguments.number("millis", 500)));
             turns.printTable();
             turns.printRatio(UPDATE, Kind.GRAPEVINE, Kind.HAZELCAST_PROCESSOR, "at most 2");
             turns.printRatio(HOT, Kind.GRAPEVINE, Kind.HAZELCAST_PROCESSOR, "above 1");
