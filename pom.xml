@@ -1162,7 +1162,7 @@
           <!-- The packages without API. In the others, internal types are tagged @hidden. PublicApiTest checks the tags and lists. -->
           <excludePackageNames>
             dev.grapevine.clock, dev.grapevine.crdt, dev.grapevine.internal, dev.grapevine.protocol.calls, dev.grapevine.protocol.conduct,
-            dev.grapevine.protocol.health, dev.grapevine.protocol.jobs, dev.grapevine.protocol.leases, dev.grapevine.protocol.peer,
+            dev.grapevine.protocol.atomic, dev.grapevine.protocol.health, dev.grapevine.protocol.jobs, dev.grapevine.protocol.leases, dev.grapevine.protocol.peer,
             dev.grapevine.protocol.stores, dev.grapevine.protocol.stores.quorum, dev.grapevine.protocol.stores.readiness,
             dev.grapevine.protocol.stores.replica, dev.grapevine.protocol.topics, dev.grapevine.protocol.topics.backpressure,
             dev.grapevine.protocol.topics.causal, dev.grapevine.protocol.topics.inbound, dev.grapevine.protocol.topics.outbound,

@@ -95,6 +95,8 @@ class CompositeObserverTest {
         observer.outboxChanged(Lane.DATA, 1);
         observer.backlogChanged(1, 164);
         observer.permitsRequested("logins", true);
+        observer.atomicCallEnded("numbers", CallOutcome.SUCCESS, 1);
+        observer.atomicConflict("numbers");
         observer.bucketEvicted();
         observer.writtenBeforeStart("m");
         observer.requestEnded("prices", CallOutcome.SUCCESS, 1);
