@@ -141,10 +141,14 @@ final class JobHistory {
     /** Counts the members that a fault can have led to run the job, unaware of the others. */
     long separations() {
         long settledAt = Math.min(Math.min(doneAt, cancelledAt) + Workload.PROMPT, timeline.now());
-        return timeline.during(at, settledAt)
-                        .filter(outage -> outage.separates() && isGrave(outage) && involves(outage))
-                        .count()
+        // Beyond a separation the job stays due until that heals, so a second one can split that side again.
+        long knownAt = separationsUntil(settledAt).mapToLong(Outage::to).reduce(settledAt, Math::max);
+        return separationsUntil(Math.min(knownAt, timeline.now())).count()
                 + (kind == Kind.TWIN && !areSendersMembers() ? 1 : 0);
+    }
+
+    private Stream<Outage> separationsUntil(long end) {
+        return timeline.during(at, end).filter(outage -> outage.separates() && isGrave(outage) && involves(outage));
     }
 
     /** An agreement leaves out a member that has left, or whose join has yet to spread. */
