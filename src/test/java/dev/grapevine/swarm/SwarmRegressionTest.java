@@ -301,6 +301,15 @@ class SwarmRegressionTest {
         verify(plan(26L, 5, Feature.CAUSAL_TOPICS, Feature.BUSY).fault(Fault.Kind.SCALE_OUT, 8000, 1996, FINISHER, 3));
     }
 
+    @Test
+    void aMemberThatStartedWithASlowClockAwaitsItsPredecessorOnlyOnce() {
+        verify(plan(71L, 3, Feature.CAUSAL_TOPICS, Feature.BUSY)
+                .fault(SLOW_CLOCK, 226477, 9470, LEAVER, 0)
+                .fault(LEAVE_AND_STOP, 226478, 500, 0)
+                .fault(KILL, 238658, 453, HOLDER, 0)
+                .fault(KILL, 68366, 83971, 0));
+    }
+
     private static void verify(Plan plan) {
         assertThat(new SwarmRun(plan).execute().audit.violations).isEmpty();
     }

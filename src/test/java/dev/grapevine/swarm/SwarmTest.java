@@ -51,6 +51,17 @@ class SwarmTest {
         verify(TestScale.seeds(AIMED_CI_SEEDS, 1_000), PlanGenerator::aimed);
     }
 
+    /** Their seeds end the cycle, beyond the reduced number that the first tiers run. */
+    @Test
+    void atomicMapsAreLinearizableUnderEveryKindOfFault() {
+        List<Plan> plans = LongStream.rangeClosed(1, PlanGenerator.CYCLE)
+                .mapToObj(PlanGenerator::aimed)
+                .filter(plan -> plan.has(Feature.ATOMIC_MAPS))
+                .toList();
+
+        verify(plans.size(), seed -> plans.get(Math.floorMod(seed - 1, plans.size())));
+    }
+
     @Test
     void everyWorkloadMeetsEveryKindOfFaultWithinTheSeedsOfCi() {
         List<Plan> plans = LongStream.rangeClosed(1, AIMED_CI_SEEDS)
