@@ -61,6 +61,17 @@ public interface Transport {
     }
 
     /**
+     * Returns for how long a name server's cache may omit a node that has started. A node that finds no cluster waits up to
+     * this long for an answer with its own address, because an older answer may also omit the running members.
+     *
+     * @return the delay; by default zero, which suits names that need not list every node
+     * @since 0.9.0
+     */
+    default Duration listingDelay() {
+        return Duration.ZERO;
+    }
+
+    /**
      * Tests whether a lookup has failed because the name does not exist, as opposed to a name server that gave no answer.
      *
      * @param host the host whose lookup has failed

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -85,6 +86,29 @@ class FailedRolloutProcessTest {
                 stop(cluster, old);
                 cluster.list(old + 1, old + 2, old + 3, old + 4);
             }
+        }
+    }
+
+    @Test
+    void aPodOutwaitsAnAnswerThatListsOnlyAStoppedPod(@TempDir Path directory) throws Exception {
+        try (NamedCluster cluster = NamedCluster.create(directory)) {
+            cluster.isOnKubernetes = true;
+            cluster.list(0);
+            MemberProcess holder = cluster.launch(0, Map.of());
+            timeToReady(holder);
+            holder.say(StoredMember.FILL + 400);
+            assertThat(holder.awaitNews(StoredMember.HAS, 0)).isEqualTo("400 0");
+            cluster.list(2);
+
+            MemberProcess pod = cluster.launch(1, Map.of());
+            pod.awaitNews(MemberMain.STATE + "SEEKING", 0);
+            assertThat(pod.endsWithin(Duration.ofSeconds(25))).isFalse(); // the answer's time to live
+            assertThat(pod.told()).map(Told::what).doesNotContain(StoredMember.READY);
+            cluster.list(0, 1);
+
+            timeToReady(pod);
+            pod.say(StoredMember.COUNT);
+            assertThat(pod.awaitNews(StoredMember.HAS, 0)).isEqualTo("400 0");
         }
     }
 

@@ -24,6 +24,7 @@ final class NamedCluster implements AutoCloseable {
 
     final NamespaceNetwork network;
     final ProcessCluster processes = new ProcessCluster();
+    boolean isOnKubernetes;
     private final Path records;
     private final Path resolver;
     private final Path sources;
@@ -135,7 +136,9 @@ final class NamedCluster implements AutoCloseable {
                 "-c",
                 "mount --bind \"$0\" /etc/resolv.conf && mount --bind \"$1\" /etc/nsswitch.conf && shift && exec \"$@\"",
                 resolver.toString(),
-                sources.toString()));
+                sources.toString(),
+                "env",
+                isOnKubernetes ? "KUBERNETES_SERVICE_HOST=localhost" : "-uKUBERNETES_SERVICE_HOST"));
         return processes.launch("m" + host, "0.0.0.0:7946", List.of(SEED), properties, prefix);
     }
 

@@ -51,6 +51,9 @@ final class SimulatedSite {
     /** Whether the name server answers with an error. */
     boolean isDnsFailing;
 
+    /** What the transport reports, which is 35 s on Kubernetes. */
+    Duration listingDelay = Duration.ZERO;
+
     private final Map<Address, Supplier<Address>> balancers = new HashMap<>();
 
     SimulatedSite(long seed, int hosts) {
@@ -270,6 +273,11 @@ final class SimulatedSite {
             boolean recent = host.host().startsWith("node-")
                     || maxAge.compareTo(answer(host.host()).ttl()) >= 0;
             return recent ? resolve(host) : Mono.empty();
+        }
+
+        @Override
+        public Duration listingDelay() {
+            return listingDelay;
         }
 
         @Override

@@ -99,7 +99,7 @@ public sealed interface Input {
      * @param live the seeds that a name or a provider lists now, which suggests that an instance runs there
      * @param silent the names and providers whose latest lookup got no answer
      * @param incomplete whether a lookup failed or returned nothing
-     * @param cached whether a name has had only one attempt, because a cache has answered all retries
+     * @param cached whether a name has had only answers that a cache may have kept from before the node's start
      * @param inconclusive whether a registry has yet to show which members are running
      * @param conflict describes that another instance has registered this node's address; otherwise null
      */

@@ -7,7 +7,7 @@ import java.util.List;
  *
  * @param pending whether a first look-up or dial has no result yet
  * @param incomplete whether a seed look-up has failed or found only this node, or an address has not been reached
- * @param cached whether a seed name has had only one attempt, because a cache has answered all retries
+ * @param cached whether a seed name has had only answers that a cache may have kept from before the node's start
  * @param inconclusive whether a registry has yet to show which members are running, which no timeout can replace
  * @param standalone whether there is nobody to look for: the node has no seeds, or lists only its own address
  * @param refusals a description of each address whose latest answer was to refuse this node

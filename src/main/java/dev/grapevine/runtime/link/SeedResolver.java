@@ -85,6 +85,9 @@ public final class SeedResolver {
     private final Supplier<Phase> phase;
     private final NameRetries names;
 
+    /** When a name server's cache no longer holds an answer from before this node's start. */
+    private final long listedAt;
+
     /** The provider's last result. */
     private List<String> provided = List.of();
 
@@ -121,6 +124,8 @@ public final class SeedResolver {
         this.random = random;
         this.phase = phase;
         this.names = new NameRetries(transport);
+        this.listedAt = transport.scheduler().now(TimeUnit.NANOSECONDS)
+                + transport.listingDelay().toNanos();
     }
 
     /**
@@ -221,9 +226,18 @@ public final class SeedResolver {
                 live(all, round),
                 isReady ? List.of() : List.copyOf(round.silent()),
                 incomplete,
-                names.endRound() && round.silent().isEmpty(),
+                (names.endRound() || (!isReady && mayPredateSelf(all)))
+                        && round.silent().isEmpty(),
                 registration != null && !isReady && registration.isInconclusive(),
                 registration == null ? null : registration.conflict());
+    }
+
+    /** An answer that lacks this node may be older than the members that now hold the data. */
+    private boolean mayPredateSelf(List<Address> found) {
+        return transport.scheduler().now(TimeUnit.NANOSECONDS) - listedAt < 0
+                && found.stream().noneMatch(address -> address.host().equals(self.host()))
+                && parseSeeds(new TreeMap<>()).stream()
+                        .anyMatch(seed -> !(seed instanceof Seed.Host host && isLiteralOrLocal(host.address())));
     }
 
     /** An address outlasts one failed lookup, which may be a passing fault instead of the end of its instance. */

@@ -155,6 +155,12 @@ public final class RSocketTransport implements Transport {
                 .publishOn(scheduler);
     }
 
+    /** A headless Service lists every pod, but CoreDNS repeats an answer for 30 s. */
+    @Override
+    public Duration listingDelay() {
+        return Duration.ofSeconds(System.getenv("KUBERNETES_SERVICE_HOST") == null ? 0 : 35);
+    }
+
     @Override
     public Mono<Boolean> isUnknownName(Address host, Throwable failure) {
         return resolver.isUnknown(host.host())
