@@ -15,6 +15,16 @@ spec:
       labels: {app: orders}
     spec:
       terminationGracePeriodSeconds: 60 # preStop and the longest shutdown; see shutdown.md
+      topologySpreadConstraints: # so that a lost node or zone leaves a majority
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor # ignores control-plane and lost nodes
+          labelSelector: {matchLabels: {app: orders}}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway # nodes may have no zone
+          labelSelector: {matchLabels: {app: orders}}
       securityContext:
         fsGroup: 1000 # lets a process that is not root use the volume, under any user id
         fsGroupChangePolicy: OnRootMismatch # avoids changing every file at each mount
@@ -33,6 +43,7 @@ spec:
           env:
             - {name: GRAPEVINE_STORAGE_PATH, value: /var/lib/orders}
             - {name: GRAPEVINE_EXPECTEDMEMBERS, value: "3"} # replicas, or an autoscaler's minReplicas
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
           ports:
             - {name: http, containerPort: 8080}
             - {name: grapevine, containerPort: 7946}

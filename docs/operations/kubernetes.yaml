@@ -38,6 +38,18 @@ spec:
       labels: {app: orders}
     spec:
       terminationGracePeriodSeconds: 60 # preStop and the longest shutdown; see shutdown.md
+      topologySpreadConstraints: # so that a lost node or zone leaves a majority
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor # ignores control-plane and lost nodes
+          labelSelector: {matchLabels: {app: orders}}
+          matchLabelKeys: [pod-template-hash] # a rollout spreads the new pods, wherever the old ones run
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway # nodes may have no zone
+          labelSelector: {matchLabels: {app: orders}}
+          matchLabelKeys: [pod-template-hash]
       containers:
         - name: orders
           image: registry.example/orders:1.0.0
@@ -52,6 +64,7 @@ spec:
             seccompProfile: {type: RuntimeDefault}
           env:
             - {name: GRAPEVINE_EXPECTEDMEMBERS, value: "3"} # replicas, or an autoscaler's minReplicas
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
           ports:
             - {name: http, containerPort: 8080}
             - {name: grapevine, containerPort: 7946}

@@ -29,6 +29,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.core.io.ByteArrayResource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /** The manifest of docs/operations/kubernetes.md, and what the application says there. */
 @Tag("ci")
@@ -125,6 +126,8 @@ class KubernetesGuideTest {
     @Test
     void theStatefulSetHasThePodOfTheDeploymentExceptForItsStorage() {
         JsonNode deployment = named("Deployment", "orders").at("/spec");
+        deployment.at("/template/spec/topologySpreadConstraints").forEach(each -> ((ObjectNode) each)
+                .remove("matchLabelKeys"));
         JsonNode pod = STATEFUL_SET.at("/spec/template").deepCopy();
         pod.withObject("/spec").remove("securityContext");
         pod.withArray("/spec/containers/0/env").remove(0);
@@ -133,6 +136,17 @@ class KubernetesGuideTest {
 
         assertThat(pod).isEqualTo(deployment.at("/template"));
         assertThat(STATEFUL_SET.at("/spec/selector")).isEqualTo(deployment.at("/selector"));
+    }
+
+    @Test
+    void thePodsAreSpreadOverNodesAndPreferablyOverZones() {
+        JsonNode pod = named("Deployment", "orders").at("/spec/template");
+        assertThat(pod.at("/spec/topologySpreadConstraints"))
+                .allSatisfy(each ->
+                        assertThat(each.at("/labelSelector/matchLabels")).isEqualTo(pod.at("/metadata/labels")))
+                .extracting(each -> each.at("/topologyKey").asString() + " "
+                        + each.at("/whenUnsatisfiable").asString())
+                .containsExactly("kubernetes.io/hostname DoNotSchedule", "topology.kubernetes.io/zone ScheduleAnyway");
     }
 
     @Test
@@ -182,6 +196,7 @@ class KubernetesGuideTest {
         try (ConfigurableApplicationContext first = start(folder, "orders-7d4b9c-aaaaa", "")) {
             Grapevine one = first.getBean(Grapevine.class);
             one.ready().block(Duration.ofSeconds(20)); // without the other expected members
+            assertThat(one.cluster()).isEqualTo("orders.staging");
             try (ConfigurableApplicationContext second =
                     start(folder, "orders-7d4b9c-bbbbb", one.self().address().toString())) {
                 second.getBean(Grapevine.class).ready().block(Duration.ofSeconds(20));
@@ -211,6 +226,11 @@ class KubernetesGuideTest {
                         "grapevine.bind", "127.0.0.1:0"))
                 .run(
                         "--HOSTNAME=" + pod,
+                        "--"
+                                + named("Deployment", "orders")
+                                        .at("/spec/template/spec/containers/0/env/1/name")
+                                        .asString()
+                                + "=staging",
                         "--grapevine.maps.ready-grace-period=0s",
                         "--grapevine.expected-members="
                                 + expectedMembers().at("/value").asString());
