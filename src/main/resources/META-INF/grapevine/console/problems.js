@@ -96,19 +96,23 @@ function* memberProblems(status, outside) {
   }
 }
 
-/** An instance does not know of its own crashes, so this merges what all have seen. Those at one address share a sentence. */
+/** An instance does not know of its own crashes, so this merges what all have seen. Those with one id or address share a sentence. */
 function* crashProblems(status, outside) {
   const present = status.members.filter(member => member.status !== 'DEAD');
   const dead = status.members.filter(member => member.status === 'DEAD');
   const reported = present.flatMap(member => member.report?.crashes ?? []);
   const unreported = dead.filter(member => !reported.some(crash => crash.id === member.id)); // died while the reports were collected
-  const byAddress = new Map();
+  const groups = [];
   for (const crash of [...reported, ...unreported].sort((a, b) => Date.parse(a.since) - Date.parse(b.since))) {
-    const isRunning = [...present, ...outside].some(member => member.id === crash.id && (member.report?.origin ?? crash.origin) === crash.origin);
-    if (!isRunning) byAddress.set(crash.address, (byAddress.get(crash.address) ?? new Map()).set(crash.origin, crash));
+    const isRunning = [...present, ...outside].some(member => member.id === crash.id && (member.origin ?? member.report?.origin ?? crash.origin) === crash.origin);
+    if (isRunning) continue;
+    const group = groups.find(runs => [...runs.values()].some(run => run.id === crash.id || run.address === crash.address));
+    if (group) group.set(crash.origin, crash);
+    else groups.push(new Map([[crash.origin, crash]]));
   }
-  for (const [address, runs] of byAddress) {
+  for (const runs of groups) {
     const last = [...runs.values()].sort((a, b) => Date.parse(a.since) - Date.parse(b.since)).at(-1);
+    const {address} = last;
     const ago = runs.size > 1 ? `${runs.size} times, last ${age(status, last.since)} ago` : `${age(status, last.since)} ago`;
     yield present.some(member => member.address === address || member.id === last.id)
       ? warning(`crash ${address}`, `${last.name} crashed ${ago}, and has restarted.`, 'Its previous log or the platform names the cause, such as the memory limit or a failed liveness probe.')

@@ -78,6 +78,7 @@ final class StatusReader {
     /** @param silent whether the member has the console, but did not answer in time */
     record MemberRow(
             String id,
+            String origin,
             String name,
             String address,
             MemberStatus status,
@@ -218,6 +219,7 @@ final class StatusReader {
             Member member, @Nullable Failure failure, @Nullable LinkStatus link, @Nullable JsonNode report) {
         return new MemberRow(
                 member.id().toString(),
+                ActionArbiter.originOf(member),
                 member.name(),
                 member.address().toString(),
                 failure == null ? MemberStatus.ALIVE : failure.status(),

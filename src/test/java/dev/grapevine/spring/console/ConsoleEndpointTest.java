@@ -315,6 +315,7 @@ class ConsoleEndpointTest {
                                     .asInt(0)
                             == 1);
             JsonNode report = console.json("/status").at("/members/1/report");
+            assertThat(console.json("/status").at("/members/1/origin")).isEqualTo(report.required("origin"));
             assertThat(report.required("version").asString()).isEqualTo("2.0");
             assertThat(report.at("/tasks/0/last/error").asString()).contains("no such table");
             console.path = "/actuator/health";

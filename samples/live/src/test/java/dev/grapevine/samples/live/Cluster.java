@@ -59,6 +59,15 @@ final class Cluster implements AutoCloseable {
                 arguments);
     }
 
+    /** Gives the instance another Grapevine address from its next start on. */
+    void move(int index) {
+        int port = ports.stream().mapToInt(Ports::gossip).max().orElseThrow() + 1;
+        while (!isFree(port)) {
+            port++;
+        }
+        ports.set(index, new Ports(ports.get(index).http(), port));
+    }
+
     LiveInstance instance(int index) {
         return instances[index];
     }

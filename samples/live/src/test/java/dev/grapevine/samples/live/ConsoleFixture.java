@@ -2,10 +2,12 @@ package dev.grapevine.samples.live;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.membership.MemberId;
 import dev.grapevine.queue.JobOptions;
 import dev.grapevine.queue.NonRetryableException;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.replicated.ReplicatedFlag;
+import dev.grapevine.spring.GrapevineBuilderCustomizer;
 import dev.grapevine.spring.handler.GrapevineScheduled;
 import java.io.UncheckedIOException;
 import java.net.UnknownHostException;
@@ -13,6 +15,7 @@ import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.EventListener;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestParam;
@@ -30,6 +33,13 @@ class ConsoleFixture {
 
     private final Grapevine grapevine;
     private final ReplicatedFlag outage;
+
+    /** The other instances get a new id at each start. */
+    @Bean
+    @ConditionalOnProperty(name = "grapevine.name", havingValue = "live-3")
+    static GrapevineBuilderCustomizer fixedId() {
+        return builder -> builder.memberId(new MemberId(0, 3));
+    }
 
     ConsoleFixture(Grapevine grapevine) {
         this.grapevine = grapevine;

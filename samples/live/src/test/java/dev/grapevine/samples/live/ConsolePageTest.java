@@ -275,6 +275,20 @@ class ConsolePageTest {
 
     @Test
     @Order(11)
+    void crashesOfAFixedIdAreListedTogetherWhateverItsAddress() throws Exception {
+        for (int crash = 0; crash < 2; crash++) {
+            cluster.kill(2);
+            cluster.move(2);
+            cluster.start(2);
+            await("the restart", () -> cluster.answers(2));
+        }
+
+        awaitText("problems", "live-3 crashed 2 times");
+        assertThat(text("problems")).containsOnlyOnce("live-3 crashed").doesNotContain("declared dead");
+    }
+
+    @Test
+    @Order(12)
     void killedInstancesCostTheMajorityAndThenTheDataIsStale() throws Exception {
         cluster.kill(1);
         awaitText("problems", "live-2 was declared dead");
