@@ -3,7 +3,7 @@ package dev.grapevine.transport;
 import java.time.Duration;
 
 /**
- * The size limits and timeouts of a node's links. See {@code docs/reference/settings.md#links}.
+ * The size limits and timeouts of a node's links. See {@code docs/reference/tuning.md#links}.
  *
  * @param maxFrameBytes the maximum size of an inbound wire frame, in bytes; default 1 MiB. A larger frame closes the
  *     link before any memory is allocated for it. The limit must be at least twice {@code maxEntryBytes}. It must also

@@ -165,16 +165,21 @@ class ScrapeTest {
     }
 
     @Test
-    void everyAlertHasASeverityASummaryARemedyAndARowInTheManual() {
+    void everyAlertHasASeverityASummaryAndARemedyAndTheManualListsTheCriticalOnes() {
         String manual = Query.text(Path.of("docs/operations/monitoring.md"));
         assertThat(Query.rules()).allSatisfy(rule -> {
             assertThat(rule.at("/labels/severity").asString("")).isIn("warning", "critical");
             assertThat(rule.at("/annotations/summary").asString("")).isNotBlank();
             assertThat(rule.at("/annotations/remedy").asString("")).isNotBlank();
-            assertThat(manual)
-                    .contains("| `" + rule.required("alert").asString() + "` | "
-                            + rule.at("/labels/severity").asString() + " |");
         });
+        assertThat(Pattern.compile("(?m)^\\| `(Grapevine\\w+)` \\|")
+                        .matcher(manual)
+                        .results()
+                        .map(row -> row.group(1)))
+                .containsExactlyInAnyOrderElementsOf(Query.rules().stream()
+                        .filter(rule -> rule.at("/labels/severity").asString().equals("critical"))
+                        .map(rule -> rule.required("alert").asString())
+                        .toList());
     }
 
     @Test

@@ -84,7 +84,10 @@ class DocumentationTest {
 
     @Test
     void everySettingAndEveryReasonIsInTheManual() {
-        String operations = text("docs/operations", "docs/reference");
+        String parameters = text(Path.of("docs/internals/protocols.md"))
+                .split("## Parameters", -1)[1]
+                .split("\n## ", -1)[0];
+        String operations = text("docs/operations", "docs/reference") + parameters;
         List<String> names = new ArrayList<>();
         Stream.of(
                         NodeSettings.class,
