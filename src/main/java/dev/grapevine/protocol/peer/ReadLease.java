@@ -304,19 +304,26 @@ public final class ReadLease {
         }
     }
 
-    /** The time in which a reader may use its copy. It starts before the renewal that all peers granted. */
-    public record Term(long start, long length) {
+    /**
+     * The time in which a reader may use its copy. It starts before the renewal that all peers granted, and must hold on
+     * the wall clock too, because the monotonic clock may stop while a machine is suspended.
+     */
+    public record Term(long start, long wallStartMillis, long length) {
 
-        public static final Term NONE = new Term(0, 0);
+        public static final Term NONE = new Term(0, 0, 0);
 
-        /** Ends 2 % early, for clocks that run at different rates. */
-        public boolean isValid(long now) {
-            return now - start >= 0 && now - start < length - length / 50;
+        public boolean isValid(long now, long wallMillis) {
+            return includes(now - start) && includes((wallMillis - wallStartMillis) * 1_000_000);
         }
 
-        /** Returns whether a read should start a renewal, so that steady reads never wait. */
+        /** Ends 2 % early, for clocks that run at different rates. */
+        private boolean includes(long elapsed) {
+            return elapsed >= 0 && elapsed < length - length / 50;
+        }
+
+        /** Returns whether a read under a valid term should start a renewal, so that steady reads never wait. */
         public boolean isDue(long now) {
-            return !isValid(now) || now - start >= length * 2 / 5;
+            return now - start >= length * 2 / 5;
         }
     }
 }

@@ -31,9 +31,6 @@ public final class LeasedReader {
     private final AtomicInteger renewals = new AtomicInteger();
     private volatile Term term = Term.NONE;
 
-    /** The same in wall-clock milliseconds, because the monotonic clock may stop while a machine is suspended. */
-    private volatile Term wallTerm = Term.NONE;
-
     public LeasedReader(LongSupplier nanos, BooleanSupplier isLeaving) {
         this.nanos = nanos;
         this.isLeaving = isLeaving;
@@ -50,10 +47,8 @@ public final class LeasedReader {
             Options options = context.getOrDefault(Options.class, null);
             int minMembers = options == null ? minMembers(store.quorum().expected()) : options.minMembers;
             Term current = term;
-            Term wall = wallTerm;
             long now = nanos.getAsLong();
-            boolean isLeased =
-                    current.isValid(now) && wall.isValid(store.wallMillis().getAsLong()) && !isLeaving.getAsBoolean();
+            boolean isLeased = current.isValid(now, store.wallMillis().getAsLong()) && !isLeaving.getAsBoolean();
             if (!isLeased || (options != null && !options.usesLease)) {
                 return renew(store, minMembers).then(local);
             } else if (current.isDue(now) && renewals.get() == 0) {
@@ -65,12 +60,8 @@ public final class LeasedReader {
 
     private Mono<Void> renew(StoreContext store, int minMembers) {
         Mono<Void> renewal = Mono.defer(() -> {
-            Term next = new Term(nanos.getAsLong(), length.toNanos());
-            Term wall = new Term(store.wallMillis().getAsLong(), length.toMillis());
-            return store.confirmations().renew(store.name(), minMembers, TIMEOUT, () -> {
-                term = next;
-                wallTerm = wall;
-            });
+            Term next = new Term(nanos.getAsLong(), store.wallMillis().getAsLong(), length.toNanos());
+            return store.confirmations().renew(store.name(), minMembers, TIMEOUT, () -> term = next);
         });
         return Mono.using(
                 renewals::incrementAndGet,

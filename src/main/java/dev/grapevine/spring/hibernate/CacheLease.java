@@ -123,7 +123,7 @@ final class CacheLease {
     private synchronized Map<Origin, Member> updateWriters() {
         Map<Origin, Member> peers = peers();
         long now = tracker.nanos();
-        tracker.writers.update(origins(node.members()), peers, grant.term.isValid(now), now);
+        tracker.writers.update(origins(node.members()), peers, isValid(grant.term, now), now);
         return peers;
     }
 
@@ -145,9 +145,9 @@ final class CacheLease {
     boolean covers(int role, long now) {
         if (coversAt(role, now)) {
             return true;
-        } else if (!isFailing && !grant.term.isValid(now)) {
+        } else if (!isFailing && !isValid(grant.term, now)) {
             Waiter.awaitAtMost(pendingRenewal(), tracker.leaseLength);
-            isFailing = !grant.term.isValid(tracker.nanos());
+            isFailing = !isValid(grant.term, tracker.nanos());
         }
         return !isFailing && coversAt(role, tracker.nanos());
     }
@@ -158,10 +158,15 @@ final class CacheLease {
             return false;
         }
         Grant current = grant;
-        if (current.term.isDue(now)) {
+        boolean isLeased = isValid(current.term, now);
+        if (!isLeased || current.term.isDue(now)) {
             renew();
         }
-        return current.term.isValid(now) && current.roles.contains(role);
+        return isLeased && current.roles.contains(role);
+    }
+
+    private boolean isValid(Term term, long now) {
+        return term.isValid(now, tracker.wallMillis());
     }
 
     private boolean hasLeft() {
@@ -177,6 +182,7 @@ final class CacheLease {
             return;
         }
         long start = tracker.nanos();
+        long wallStart = tracker.wallMillis();
         Map<Origin, Member> peers = updateWriters();
         String obstacle = obstacle();
         if (obstacle != null) {
@@ -186,11 +192,12 @@ final class CacheLease {
         LeaseMessage request = message(ReadLease.view(node.self().origin(), peers.keySet()), () -> "");
         Set<Origin> serving = origins(tracker.service.responders());
         renewal = Flux.fromIterable(peers.values())
-                .flatMap(peer -> catchUp(peer, ask(peer, request, serving)), Integer.MAX_VALUE)
+                .filter(peer -> serving.contains(peer.origin()) || tracker.writers.grantsLeases(peer))
+                .flatMap(peer -> catchUp(peer, request), Integer.MAX_VALUE)
                 .reduce(Math::min)
                 .defaultIfEmpty(tracker.leaseLength.toNanos())
                 .filter(length -> length > 0)
-                .doOnNext(length -> granted(new Term(start, length)))
+                .doOnNext(length -> granted(new Term(start, wallStart, length)))
                 .then()
                 .toFuture();
     }
@@ -208,20 +215,13 @@ final class CacheLease {
         return hasMajority ? null : "it lacks a majority of grapevine.expected-members";
     }
 
-    /** Empty for a member without the lease service. */
-    private Mono<LeaseMessage> ask(Member peer, LeaseMessage request, Set<Origin> serving) {
-        if (!serving.contains(peer.origin()) && !tracker.writers.grantsLeases(peer)) {
-            return Mono.empty();
-        }
+    /** Emits the length of the peer's grant, or 0, when its evictions have been applied. */
+    private Mono<Long> catchUp(Member peer, LeaseMessage request) {
         return tracker.service
                 .with(CallOptions.defaults().withMember(peer).withTimeout(tracker.leaseLength))
                 .request(request)
-                .doOnNext(reply -> tracker.writers.locked(peer, reply.locks(), tracker.nanos()));
-    }
-
-    /** Emits the length of the peer's grant, or 0, when its evictions have been applied. */
-    private Mono<Long> catchUp(Member peer, Mono<LeaseMessage> answer) {
-        return answer.flatMap(reply -> {
+                .flatMap(reply -> {
+                    tracker.writers.locked(peer, reply.locks(), tracker.nanos());
                     tracker.writers.caches(peer, reply.roles());
                     if (reply.lease() == 0) {
                         report(peer.name() + " sees other members, or finds this one too slow");
@@ -245,7 +245,7 @@ final class CacheLease {
             }
         }
         grant = new Grant(term, shared);
-        isFailing = !term.isValid(tracker.nanos());
+        isFailing = !isValid(term, tracker.nanos());
         report(reason);
     }
 

@@ -109,6 +109,10 @@ final class ChangeTracker {
         return scheduler.now(TimeUnit.NANOSECONDS);
     }
 
+    long wallMillis() {
+        return scheduler.now(TimeUnit.MILLISECONDS);
+    }
+
     long now() {
         return slots.timestamp(nanos());
     }

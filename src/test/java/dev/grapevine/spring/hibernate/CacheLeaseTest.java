@@ -14,11 +14,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
+import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
+import reactor.core.scheduler.Scheduler;
 
 /** When a member may use its cache, in virtual time. */
 @NullMarked
@@ -34,6 +39,7 @@ class CacheLeaseTest {
     private SimulatedCluster cluster;
     private boolean checksMembers = true;
     private Duration evictionWait = LENGTH;
+    private Duration wallClockStep = Duration.ZERO;
 
     private void start(SimulatedClusterBuilder builder) {
         cluster = builder.start();
@@ -44,12 +50,38 @@ class CacheLeaseTest {
     private void open(int member, String... roles) {
         SharedCaches caches = new SharedCaches(cluster.node(member), cluster.scheduler(member));
         ChangeTracker tracker =
-                new ChangeTracker(cluster.node(member), caches, evictionWait, Duration.ZERO, cluster.scheduler(member));
+                new ChangeTracker(cluster.node(member), caches, evictionWait, Duration.ZERO, schedulerOf(member));
         CacheLease lease = new CacheLease(new ManagedNode(cluster.node(member)), caches, tracker, checksMembers, false);
         List.of(roles).forEach(lease::add);
         trackers.put(member, tracker);
         cluster.await(lease.serve(), ofSeconds(1));
         leases.put(member, lease);
+    }
+
+    /** Reactor's schedulers read the monotonic clock for nanoseconds, and the wall clock for any other unit. */
+    private Scheduler schedulerOf(int member) {
+        Scheduler real = cluster.scheduler(member);
+        return new Scheduler() {
+            @Override
+            public long now(TimeUnit unit) {
+                return real.now(unit) + (unit == TimeUnit.NANOSECONDS ? 0 : unit.convert(wallClockStep));
+            }
+
+            @Override
+            public Disposable schedule(Runnable task) {
+                return real.schedule(task);
+            }
+
+            @Override
+            public Disposable schedule(Runnable task, long delay, TimeUnit unit) {
+                return real.schedule(task, delay, unit);
+            }
+
+            @Override
+            public Worker createWorker() {
+                return real.createWorker();
+            }
+        };
     }
 
     private void startThree(SimulatedClusterBuilder builder) {
@@ -92,6 +124,31 @@ class CacheLeaseTest {
         assertThat(covers(0, PRODUCTS)).isFalse();
         assertThat(cluster.runUntil(() -> covers(0, PRODUCTS), ofSeconds(2))).isTrue();
         assertThat(cutoff(0, slot)).isGreaterThan(loaded);
+    }
+
+    /** A suspended machine's monotonic clock stops, so only its wall clock shows that the lease has ended. */
+    @ParameterizedTest
+    @ValueSource(longs = {250, 3_600_000, -3_600_000})
+    void aStepOfTheWallClockEndsTheLeaseUntilItIsRenewed(long millis) {
+        startThree(SimulatedCluster.builder());
+
+        wallClockStep = ofMillis(millis);
+
+        assertThat(covers(0, PRODUCTS)).isFalse();
+        assertThat(coversAfter(0, PRODUCTS, ofMillis(100))).isTrue();
+    }
+
+    @Test
+    void aRenewalFromBeforeASuspensionGivesNoLease() {
+        startThree(SimulatedCluster.builder());
+        cluster.advance(ofSeconds(1));
+        assertThat(covers(0, PRODUCTS)).as("starts a renewal").isFalse();
+
+        wallClockStep = LENGTH;
+        cluster.advance(ofMillis(50));
+
+        assertThat(covers(0, PRODUCTS)).isFalse();
+        assertThat(coversAfter(0, PRODUCTS, ofMillis(50))).isTrue();
     }
 
     @Test
