@@ -13,9 +13,6 @@ public final class InternalNames {
     /** The prefix of the internal topics. Applications may have topics with the shorter prefix, and patterns for them. */
     public static final String CACHE_PREFIX = "grapevine.cache.";
 
-    /** The only service that a member offers after its leave, because it can commit until it stops. */
-    public static final String HIBERNATE_LEASES = "grapevine.hibernate.leases";
-
     private static final String PREFIX = "grapevine.";
 
     private static final List<String> OF_VERTX = List.of("vertx.updates", "vertx.nodes", "vertx.consumers");

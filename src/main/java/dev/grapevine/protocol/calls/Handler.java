@@ -44,6 +44,9 @@ final class Handler {
     final CallName name;
     final int concurrency;
 
+    /** Whether it stays offered after the leave. Its calls then keep arriving, so a drain does not wait for them. */
+    final boolean isServedUntilStop;
+
     private final NavigableSet<Execution> waiting = new TreeSet<>(Comparator.comparingLong(execution -> execution.id));
     private final Set<Session> refused = new LinkedHashSet<>();
     private final Map<Session, Reservation> reservations = new LinkedHashMap<>();
@@ -62,10 +65,11 @@ final class Handler {
 
     private long newestFirstNanos;
 
-    Handler(long id, CallName name, int concurrency) {
+    Handler(long id, CallName name, int concurrency, boolean isServedUntilStop) {
         this.id = id;
         this.name = name;
         this.concurrency = concurrency;
+        this.isServedUntilStop = isServedUntilStop;
     }
 
     /** Returns the number of jobs that this worker accepts at a time, or 0 for a responder. */

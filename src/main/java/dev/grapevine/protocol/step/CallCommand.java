@@ -66,7 +66,7 @@ public sealed interface CallCommand {
     record Cancel(long id) implements CallCommand {}
 
     /** Registers a handler under the id, and completes like {@link Announce}. The name must not have one. */
-    record Serve(long id, CallName name, int concurrency) implements CallCommand {}
+    record Serve(long id, CallName name, int concurrency, boolean isServedUntilStop) implements CallCommand {}
 
     /** Completes when the peers know this member's offers, or after a few seconds. */
     record Announce(long id) implements CallCommand {}

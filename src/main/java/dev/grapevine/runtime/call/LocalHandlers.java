@@ -1,7 +1,6 @@
 package dev.grapevine.runtime.call;
 
 import dev.grapevine.bytes.Bytes;
-import dev.grapevine.internal.InternalNames;
 import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.calls.CallCore;
 import dev.grapevine.protocol.frame.CallName;
@@ -36,7 +35,7 @@ import reactor.util.context.ContextView;
 /** The responders and workers of a node, and their running invocations. Thread-safe. */
 public final class LocalHandlers {
 
-    /** The key in a subscriber's context that marks a call which an integration needs until the node stops. */
+    /** The key in a subscriber's context that marks a call or handler which an integration needs until the stop. */
     public static final String NEEDED_UNTIL_STOP = "grapevine.needed-until-stop";
 
     /** The limit of threads that one handler can block, so that it does not starve the others. */
@@ -101,7 +100,8 @@ public final class LocalHandlers {
                     "concurrency must be between 1 and " + Serving.MAX_CONCURRENCY + ", but was " + concurrency);
         }
         return Mono.create(sink -> {
-            Registration registration = new Registration(name, concurrency, handler, encoder, spans);
+            boolean untilStop = sink.contextView().hasKey(NEEDED_UNTIL_STOP);
+            Registration registration = new Registration(name, concurrency, untilStop, handler, encoder, spans);
             boolean isBound = gateway.isOpen();
             register(registration, isBound ? sink : null);
             if (isBound) {
@@ -126,14 +126,13 @@ public final class LocalHandlers {
         }
         offered.put(name, registration);
         registrations.put(registration.id, registration);
-        gateway.submit(
-                registration.id, new CallCommand.Serve(registration.id, name, registration.concurrency), event -> {
-                    if (sink != null && event instanceof CallEvent.Completed) {
-                        gateway.signals.add(() -> sink.success(registration));
-                    } else if (sink != null) {
-                        gateway.signals.add(() -> sink.error(StoppedErrors.create()));
-                    }
-                });
+        gateway.submit(registration.id, registration.serve, event -> {
+            if (sink != null && event instanceof CallEvent.Completed) {
+                gateway.signals.add(() -> sink.success(registration));
+            } else if (sink != null) {
+                gateway.signals.add(() -> sink.error(StoppedErrors.create()));
+            }
+        });
     }
 
     /**
@@ -188,7 +187,7 @@ public final class LocalHandlers {
             gateway.signals.add(invocation::interrupt);
             if (lifecycle.hasReached(Phase.DRAINING)
                     && !invocation.registration.limiter.isWaiting(invocation)
-                    && !invocation.registration.name.name().equals(InternalNames.HIBERNATE_LEASES)) {
+                    && !invocation.registration.serve.isServedUntilStop()) {
                 interrupted.add(execution);
             }
         }
@@ -238,8 +237,8 @@ public final class LocalHandlers {
         final LogThrottle failures = new LogThrottle();
         final ConcurrencyLimiter limiter;
 
-        private final int concurrency;
         private final long id = gateway.nextId();
+        private final CallCommand.Serve serve;
         private final boolean usesEventLoop;
         private final TaskDispatcher dispatcher;
         private final Runnable flush;
@@ -251,11 +250,12 @@ public final class LocalHandlers {
         private Registration(
                 CallName name,
                 int concurrency,
+                boolean isServedUntilStop,
                 CallHandler handler,
                 @Nullable Function<Object, Bytes> encoder,
                 Function<CallEvent.Execute, TraceSpan> spans) {
             this.name = name;
-            this.concurrency = concurrency;
+            this.serve = new CallCommand.Serve(id, name, concurrency, isServedUntilStop);
             this.limiter = new ConcurrencyLimiter(concurrency);
             this.handler = handler;
             this.encoder = encoder;

@@ -76,12 +76,13 @@ final class CacheLease {
         return role.hashCode();
     }
 
-    /** Answers the other members until the node stops. */
+    /** Answers the other members until the node stops, because this instance can still commit after its leave. */
     Mono<Void> serve() {
         return managed.step(any -> {
             followMembers();
             return tracker.service
                     .serve(request -> Mono.justOrEmpty(answer(request.sender(), request.value())))
+                    .contextWrite(ChangeTracker.UNTIL_STOP)
                     .then()
                     .doOnSuccess(announced -> introduce());
         });

@@ -4,7 +4,6 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.cache.SharedCache;
 import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.internal.InternalNames;
 import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.request.RequestService;
@@ -71,7 +70,7 @@ final class ChangeTracker {
     /** Under load, the next commit's locks carry a release within this time, and it needs no message of its own. */
     private static final Duration RELEASE_DELAY = Duration.ofMillis(2);
 
-    private static final Context UNTIL_STOP = Context.of(LocalHandlers.NEEDED_UNTIL_STOP, true);
+    static final Context UNTIL_STOP = Context.of(LocalHandlers.NEEDED_UNTIL_STOP, true);
 
     final SlotTable slots;
     final WriterTable writers;
@@ -98,7 +97,7 @@ final class ChangeTracker {
         this.leaseLength = this.wait.isZero() ? ReadLease.LENGTH : wait;
         this.slots = new SlotTable(replicaLag, scheduler.now(TimeUnit.NANOSECONDS));
         this.writers = new WriterTable(slots);
-        this.service = node.service(InternalNames.HIBERNATE_LEASES, LeaseMessage.CODEC, LeaseMessage.CODEC);
+        this.service = node.service("grapevine.hibernate.leases", LeaseMessage.CODEC, LeaseMessage.CODEC);
         this.confirmer =
                 new PeerConfirmer<>(service, this::locksOnly, node::self, node::maxLinks, leaseLength, scheduler);
         this.shared = caches.registerTracked(

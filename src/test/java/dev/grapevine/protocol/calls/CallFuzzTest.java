@@ -74,7 +74,7 @@ class CallFuzzTest {
         ended.clear();
         lastId = 2;
         CoreDriver node = new CoreDriver(1);
-        node.apply(new CallCommand.Serve(1, OWN_SERVICE, 2), new CallCommand.Serve(2, QUEUE, 2));
+        node.apply(new CallCommand.Serve(1, OWN_SERVICE, 2, false), new CallCommand.Serve(2, QUEUE, 2, false));
         List<ScriptedPeer> peers = List.of(new ScriptedPeer(node, 2), new ScriptedPeer(node, 3));
         for (int i = 0; i < 1_000; i++) {
             act(node, peers.get(random.nextInt(peers.size())));

@@ -52,7 +52,7 @@ class CallSessionTest {
 
     @Test
     void theHandshakeIsRepeatedUntilItIsAnsweredAndThenTheOffersFollow() {
-        node.apply(new CallCommand.Serve(1, SERVICE, 64));
+        node.apply(new CallCommand.Serve(1, SERVICE, 64, false));
         node.linkUp(PEER);
         node.advance(1_000);
         CallSegment handshake = new CallSegment(1, 0, 0, 0, List.of());
@@ -65,7 +65,7 @@ class CallSessionTest {
     @Test
     void serveCompletesWhenThePeerHasConfirmedTheOffer() {
         ScriptedPeer peer = new ScriptedPeer(node, 2);
-        node.apply(new CallCommand.Serve(1, SERVICE, 64));
+        node.apply(new CallCommand.Serve(1, SERVICE, 64, false));
         assertThat(peer.take()).containsExactly(OFFER, new Sync());
         assertThat(node.takeEvents()).isEmpty();
         peer.send(new Synced());
@@ -74,7 +74,7 @@ class CallSessionTest {
 
     @Test
     void anEarlySegmentWaitsForItsTurnAndADuplicateIsOnlyAcknowledged() {
-        node.apply(new CallCommand.Serve(1, SERVICE, 64));
+        node.apply(new CallCommand.Serve(1, SERVICE, 64, false));
         node.takeEvents();
         node.linkUp(PEER);
         node.receive(PEER, new CallSegment(7, 1, 2, 0, List.of(call(12, SERVICE))));
@@ -181,7 +181,7 @@ class CallSessionTest {
 
     @Test
     void aPayloadAtTheLimitIsReassembledFromItsParts() {
-        node.apply(new CallCommand.Serve(1, SERVICE, 64));
+        node.apply(new CallCommand.Serve(1, SERVICE, 64, false));
         node.takeEvents();
         ScriptedPeer peer = new ScriptedPeer(node, 2);
         byte[] content = new byte[MAX_PAYLOAD];
@@ -224,7 +224,7 @@ class CallSessionTest {
     @Test
     void withPartialViewsACallKeepsItsLinkBeforeTheNextTick() {
         node.isPartial = true;
-        node.apply(new CallCommand.Serve(1, QUEUE, 1));
+        node.apply(new CallCommand.Serve(1, QUEUE, 1, false));
         new ScriptedPeer(node, 2, OFFER).take();
         ScriptedPeer sender = new ScriptedPeer(node, 3);
         assertThat(node.wantedLinks).isEmpty();
@@ -237,7 +237,7 @@ class CallSessionTest {
     @Test
     void withPartialViewsASenderThatLeftWithoutALinkStillGetsItsResult() {
         node.isPartial = true;
-        node.apply(new CallCommand.Serve(1, QUEUE, 1));
+        node.apply(new CallCommand.Serve(1, QUEUE, 1, false));
         node.takeEvents();
         ScriptedPeer peer = new ScriptedPeer(node, 2);
         peer.send(call(1, QUEUE));
@@ -279,7 +279,7 @@ class CallSessionTest {
 
     @Test
     void aCallerThatIsBehindOnItsRepliesWaitsWithoutDelayingOthers() {
-        node.apply(new CallCommand.Serve(1, SERVICE, 64));
+        node.apply(new CallCommand.Serve(1, SERVICE, 64, false));
         node.takeEvents();
         ScriptedPeer slow = new ScriptedPeer(node, 2);
         ScriptedPeer other = new ScriptedPeer(node, 3);
@@ -313,7 +313,7 @@ class CallSessionTest {
 
     @Test
     void anUndecodableJobIsReportedWithItsOwnStatus() {
-        node.apply(new CallCommand.Serve(1, QUEUE, 1));
+        node.apply(new CallCommand.Serve(1, QUEUE, 1, false));
         node.takeEvents();
         ScriptedPeer peer = new ScriptedPeer(node, 2);
         peer.take();
@@ -325,7 +325,7 @@ class CallSessionTest {
 
     @Test
     void theEndOfASessionCancelsItsRequestsAndTheSenderResumesItsRunningJob() {
-        node.apply(new CallCommand.Serve(1, SERVICE, 1), new CallCommand.Serve(2, QUEUE, 1));
+        node.apply(new CallCommand.Serve(1, SERVICE, 1, false), new CallCommand.Serve(2, QUEUE, 1, false));
         node.takeEvents();
         ScriptedPeer peer = new ScriptedPeer(node, 2);
         peer.send(call(11, SERVICE));

@@ -48,7 +48,7 @@ class FaultyPeerTest {
 
     @BeforeEach
     void openACallThatMustSurvive() {
-        node.apply(new CallCommand.Serve(1, SERVED, 8));
+        node.apply(new CallCommand.Serve(1, SERVED, 8, false));
         peer = new ScriptedPeer(node, 2, new Offer(SERVICE, 8), new Offer(QUEUE, 8));
         node.apply(request(BYSTANDER, Bytes.EMPTY));
         peer.take();

@@ -22,7 +22,7 @@ class InterruptTest {
 
     @BeforeEach
     void startAHandler() {
-        node.apply(new CallCommand.Serve(1, SERVICE, 1));
+        node.apply(new CallCommand.Serve(1, SERVICE, 1, false));
         node.takeEvents();
         caller = new ScriptedPeer(node, 2);
         caller.send(call(1, SERVICE));

@@ -105,7 +105,7 @@ class JobGrantTest {
     }
 
     private void work() {
-        node.apply(new CallCommand.Serve(1, QUEUE, 1));
+        node.apply(new CallCommand.Serve(1, QUEUE, 1, false));
         node.takeEvents();
     }
 

@@ -148,7 +148,7 @@ class JobMarkerTest {
 
     @Test
     void anUnconfirmedMarkDoesNotDelayAnEarlierOffer() {
-        node.apply(new CallCommand.Serve(1_000, QUEUE, 1), stored(1));
+        node.apply(new CallCommand.Serve(1_000, QUEUE, 1, false), stored(1));
 
         peer.send(new Synced());
 
@@ -178,7 +178,7 @@ class JobMarkerTest {
 
     /** Each side has then sent the first sync of the session, and the node a second one. */
     private void work(int concurrency) {
-        node.apply(new CallCommand.Serve(1_000, QUEUE, concurrency));
+        node.apply(new CallCommand.Serve(1_000, QUEUE, concurrency, false));
         peer.take();
         peer.send(new Synced());
         node.takeEvents();

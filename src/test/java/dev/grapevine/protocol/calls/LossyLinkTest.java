@@ -126,8 +126,8 @@ class LossyLinkTest {
             this.seed = seed;
             this.random = random;
             node.apply(
-                    new CallCommand.Serve(++lastId, name(false, number), 4),
-                    new CallCommand.Serve(++lastId, name(true, number), 2));
+                    new CallCommand.Serve(++lastId, name(false, number), 4, false),
+                    new CallCommand.Serve(++lastId, name(true, number), 2, false));
             node.takeEvents();
         }
 

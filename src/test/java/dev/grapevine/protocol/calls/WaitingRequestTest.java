@@ -36,7 +36,7 @@ class WaitingRequestTest {
 
         @BeforeEach
         void runOneRequestAndQueueThree() {
-            node.apply(new CallCommand.Serve(1, SERVICE, 1));
+            node.apply(new CallCommand.Serve(1, SERVICE, 1, false));
             node.takeEvents();
             caller = new ScriptedPeer(node, 2);
             caller.send(call(1, SERVICE), call(2, SERVICE), call(3, SERVICE), call(4, SERVICE));
