@@ -116,7 +116,7 @@ final class PropertyInspector {
         ConfigurationPropertyName name = written.getName();
         ConfigurationPropertySource source = Objects.requireNonNull(written.getSource());
         Optional<ConfigurationPropertyName> meant = types.keySet().stream()
-                .flatMap(known -> spelling(name, known).stream())
+                .flatMap(known -> spelling(name, known, source).stream())
                 .findFirst();
         // Only the source knows its spellings: expected.members binds as a variable, but not in a file.
         boolean isBound = meant.map(source::getConfigurationProperty)
@@ -197,7 +197,8 @@ final class PropertyInspector {
     }
 
     /** Returns the known property, or its list element or map entry, if the name has the same letters. */
-    private Optional<ConfigurationPropertyName> spelling(ConfigurationPropertyName name, String known) {
+    private Optional<ConfigurationPropertyName> spelling(
+            ConfigurationPropertyName name, String known, ConfigurationPropertySource source) {
         String written = letters(name.toString());
         if (!written.startsWith(letters(known))) {
             return Optional.empty();
@@ -211,7 +212,9 @@ final class PropertyInspector {
             return Optional.of(ConfigurationPropertyName.of(known + "[" + rest + "]"));
         }
         if (type.startsWith(Map.class.getName())) {
-            ConfigurationPropertyName map = ConfigurationPropertyName.of(known);
+            // Spring finds a map's entries only in variables that have no underscores in place of its dashes.
+            boolean isVariable = source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource;
+            ConfigurationPropertyName map = ConfigurationPropertyName.of(isVariable ? known.replace("-", "") : known);
             return Optional.of(map.isAncestorOf(name) ? name : map.append(rest));
         }
         return Optional.empty();

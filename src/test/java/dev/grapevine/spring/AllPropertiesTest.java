@@ -48,7 +48,7 @@ class AllPropertiesTest {
     void aCorrectConfigurationGetsNoWarning() {
         Map<String, Object> file = all(value -> value);
         Map<String, Object> variables = new HashMap<>();
-        file.forEach((name, value) -> variables.put(variable(name), value));
+        file.forEach((name, value) -> variables.put(boundVariable(name), value));
 
         assertThat(warnings(file(file))).isEmpty();
         assertThat(warnings(variables(variables))).isEmpty();
@@ -62,9 +62,9 @@ class AllPropertiesTest {
                 String value = key.endsWith("]") ? "/a" : sample(property);
                 for (String spelling : spellings(key)) {
                     assertBindsOrWarns(file(Map.of(spelling, value)), key, spelling, key);
-                    assertBindsOrWarns(variables(Map.of(variable(spelling), value)), key, spelling, variable(key));
+                    assertBindsOrWarns(variables(Map.of(variable(spelling), value)), key, spelling, boundVariable(key));
                 }
-                assertThat(binds(variables(Map.of(variable(key), value)), key))
+                assertThat(binds(variables(Map.of(boundVariable(key), value)), key))
                         .as(key)
                         .isTrue();
             }
@@ -97,6 +97,14 @@ class AllPropertiesTest {
             }
         }
         return spellings;
+    }
+
+    @Test
+    void aVariableThatMissesItsMapIsReported() {
+        assertThat(warnings(variables(Map.of("GRAPEVINE_HIBERNATE_REGION_MAX_ENTRIES_PRODUCTS", "5"))))
+                .singleElement()
+                .asString()
+                .endsWith("Write 'GRAPEVINE_HIBERNATE_REGIONMAXENTRIES_PRODUCTS'.");
     }
 
     @Test
@@ -340,7 +348,12 @@ class AllPropertiesTest {
     }
 
     private static boolean binds(ConfigurableEnvironment environment, String key) {
-        return Binder.get(environment).bind(key, String.class).isBound();
+        Binder binder = Binder.get(environment);
+        return key.endsWith(".key") // an entry may be found by its name, and still be missing from its map
+                ? binder.bind(key.replaceFirst("\\.key$", ""), Bindable.mapOf(String.class, String.class))
+                        .orElse(Map.of())
+                        .containsKey("key")
+                : binder.bind(key, String.class).isBound();
     }
 
     private static List<String> warnings(ConfigurableEnvironment environment) {
@@ -380,6 +393,10 @@ class AllPropertiesTest {
 
     private static String variable(String name) {
         return name.replace("]", "").replaceAll("\\W", "_").toUpperCase(Locale.ROOT);
+    }
+
+    private static String boundVariable(String key) {
+        return variable(key.endsWith(".key") ? key.replace("-", "") : key);
     }
 
     private static ConfigurableEnvironment file(Map<String, Object> properties) {
