@@ -499,7 +499,7 @@
       <artifactId>junit</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Bucket4j's test kit for proxy managers. -->
+    <!-- Bucket4j's test kit for proxy managers. Its version is fixed, because 8.21.0 (newest-spring) has no test jar. -->
     <dependency>
       <groupId>com.bucket4j</groupId>
       <artifactId>bucket4j_jdk17-core</artifactId>
