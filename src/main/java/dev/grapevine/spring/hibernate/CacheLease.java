@@ -78,19 +78,16 @@ final class CacheLease {
 
     /** Answers the other members until the node stops, because this instance can still commit after its leave. */
     Mono<Void> serve() {
+        // One renewal exchanges the roles, so that a member's departure causes no needless bypass on an idle instance.
+        Mono<Void> introduction = Mono.defer(node::ready).doOnSuccess(ready -> renew());
         return managed.step(any -> {
             followMembers();
             return tracker.service
                     .serve(request -> Mono.justOrEmpty(answer(request.sender(), request.value())))
                     .contextWrite(ChangeTracker.UNTIL_STOP)
                     .then()
-                    .doOnSuccess(announced -> introduce());
+                    .doOnSuccess(announced -> introduction.onErrorComplete().subscribe());
         });
-    }
-
-    /** One renewal exchanges the roles, so that a member's departure causes no needless bypass on an idle instance. */
-    private void introduce() {
-        node.ready().doOnSuccess(ready -> renew()).onErrorComplete().subscribe();
     }
 
     /** An instance without reads must also know who has gone. */

@@ -136,6 +136,16 @@ class ReadLeaseTest {
     }
 
     @Test
+    void aTermEndsWithWhicheverClockReachesItsEndFirst() {
+        ReadLease.Term term = new ReadLease.Term(0, 1_000, 250 * MS);
+
+        assertThat(term.isValid(244 * MS, 1_244)).isTrue();
+        assertThat(term.isValid(245 * MS, 1_000)).isFalse();
+        assertThat(term.isValid(0, 1_245)).isFalse();
+        assertThat(term.isValid(0, 999)).as("after the wall clock was set back").isFalse();
+    }
+
+    @Test
     void aRunningLeaseIsNotEvictedForAnotherScope() {
         IntStream.range(0, ReadLease.MAX_SCOPES).forEach(scope -> grantToA("m" + scope, 0));
 
