@@ -1527,10 +1527,8 @@
         <hazelcast.version>5.7.0</hazelcast.version>
         <jgroups.version>5.5.2.Final</jgroups.version>
         <jnats.version>2.26.4</jnats.version>
-        <pekko.version>1.4.0</pekko.version>
         <redisson.version>4.8.0</redisson.version>
         <redisson-hibernate.version>4.2.0</redisson-hibernate.version>
-        <scalecube.version>2.7.10</scalecube.version>
       </properties>
       <dependencies>
         <dependency>
@@ -1547,11 +1545,6 @@
         <dependency>
           <groupId>io.lettuce</groupId>
           <artifactId>lettuce-core</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.springframework.data</groupId>
-          <artifactId>spring-data-redis</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>
@@ -1584,44 +1577,9 @@
           <scope>test</scope>
         </dependency>
         <dependency>
-          <groupId>io.vertx</groupId>
-          <artifactId>vertx-hazelcast</artifactId>
-          <version>${vertx.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.infinispan</groupId>
-          <artifactId>infinispan-core</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
           <groupId>org.jgroups</groupId>
           <artifactId>jgroups</artifactId>
           <version>${jgroups.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.apache.pekko</groupId>
-          <artifactId>pekko-cluster-tools_2.13</artifactId>
-          <version>${pekko.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.apache.pekko</groupId>
-          <artifactId>pekko-distributed-data_2.13</artifactId>
-          <version>${pekko.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>io.scalecube</groupId>
-          <artifactId>scalecube-cluster</artifactId>
-          <version>${scalecube.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>io.scalecube</groupId>
-          <artifactId>scalecube-transport-netty</artifactId>
-          <version>${scalecube.version}</version>
           <scope>test</scope>
         </dependency>
       </dependencies>

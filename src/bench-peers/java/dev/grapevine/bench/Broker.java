@@ -47,11 +47,6 @@ enum Broker {
         return there;
     }
 
-    /** Whether brokers keep their default limits for slow subscribers ({@code --limits default}); throughput runs lift them. */
-    static boolean keepsLimits() {
-        return Arguments.passed("limits", "none").equals("default");
-    }
-
     private static Optional<Path> find(String program) {
         return Stream.of((DEBIAN + System.getenv("PATH")).split(":"))
                 .map(directory -> Path.of(directory).resolve(program)) // the program as it is if its path is absolute

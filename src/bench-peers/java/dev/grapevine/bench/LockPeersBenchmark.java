@@ -3,9 +3,9 @@ package dev.grapevine.bench;
 /**
  * {@link LockBenchmark} with Redisson, if Redis is installed.
  *
- * <p>The manual's results use the default arguments, but {@code --warmups 60} without contention. The versions are
- * Redisson 4.8 and Redis 8.8 (7.0 for held locks). Redisson's locks end with their one
- * server, have no fencing token and promise no fairness. A lease is confirmed by a second member.
+ * <p>The manual's results use {@code --parts uncontended --warmups 60} and {@code --parts contended}.
+ * Redisson's locks end with their one server, have no fencing token and promise no fairness.
+ * A lease is confirmed by a second member.
  */
 public final class LockPeersBenchmark {
 

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
-/** Core NATS with its Java client. Dispatchers have no pending limit unless {@link Broker#keepsLimits}. */
+/** Core NATS with its Java client. Dispatchers have no pending limit. */
 @NullMarked
 final class NatsFanout implements Fanout {
 
@@ -24,9 +24,7 @@ final class NatsFanout implements Fanout {
             if (member > 0) {
                 Dispatcher dispatcher = connection.createDispatcher(
                         message -> board.arrived(member - 1, Numbered.number(message.getData(), 0)));
-                if (!Broker.keepsLimits()) {
-                    dispatcher.setPendingLimits(0, 0);
-                }
+                dispatcher.setPendingLimits(0, 0);
                 dispatcher.subscribe(SUBJECT);
                 connection.flush(PATIENCE);
             }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.NullMarked;
  * <p>Run: {@code mvn -Pbench,peers -Dbench.main=dev.grapevine.bench.RateLimitBenchmark}. The default arguments are
  * {@code --warmups 40 --rounds 5 --millis 600 --callers 16}, where the callers are each process's calls in flight. For a
  * smoke run, use {@code --warmups 0 --rounds 1 --millis 200}. On two cores, the JIT compiler takes most of the CPU in the
- * first 25 rounds.
+ * first 25 rounds. The manual's table uses {@code --systems GRAPEVINE,BUCKET4J_ON_REDIS_WITH_BATCHING}.
  *
  * <p>With Grapevine, a third of the keys are local, so p67 is about the median of the remote calls. One process owns the
  * hot key and calls without the network. The share of the other two is therefore shown, and also their throughput while

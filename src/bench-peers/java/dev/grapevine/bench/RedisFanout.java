@@ -12,7 +12,7 @@ import reactor.core.publisher.Mono;
 /**
  * Redis' publish-subscribe by the reactive commands of Lettuce, the client of Spring Data Redis. Bursts go out in batches, which
  * are flushed as Lettuce's documentation advises; the answers hold back the publisher. The server stores nothing, and may keep
- * any amount for a slow subscriber, whom it would otherwise cut off at 32 MB, unless {@link Broker#keepsLimits}.
+ * any amount for a slow subscriber, whom it would otherwise cut off at 32 MB.
  */
 final class RedisFanout implements Fanout {
 
@@ -43,12 +43,11 @@ final class RedisFanout implements Fanout {
     }
 
     static void startServer(Placement placement) throws IOException, InterruptedException {
-        String limits = Broker.keepsLimits() ? "" : "--client-output-buffer-limit pubsub 0 0 0";
         Broker.REDIS.start(placement, """
-                "$0" --bind %s --port %d --save '' --appendonly no %s &
+                "$0" --bind %s --port %d --save '' --appendonly no --client-output-buffer-limit pubsub 0 0 0 &
                 cat
                 kill -9 $!
-                """.formatted(Placement.HOST, placement.port(0), limits));
+                """.formatted(Placement.HOST, placement.port(0)));
     }
 
     @Override

@@ -13,7 +13,7 @@ import org.jspecify.annotations.NullMarked;
  * client sends requests in round robin, and checks each answer. The systems take turns in each round.
  *
  * <p>Run: {@code mvn -Pbench,peers -Dbench.main=dev.grapevine.bench.SessionPeersBenchmark}. The default arguments are
- * {@code --warmups 45 --rounds 7 --millis 1000 --logins 100000}.
+ * {@code --warmups 45 --rounds 7 --millis 1000 --logins 100000}. The manual's table uses {@code --rounds 15}.
  *
  * <p>A read returns the user. A write changes an attribute. A login is the request for a CSRF token and the form's
  * POST, without password hashing. Redis runs without persistence, and Grapevine without storage. The heap is measured

@@ -6,7 +6,7 @@ import org.jspecify.annotations.NullMarked;
 /**
  * {@link SingleMessageBenchmark} with the systems of {@link PeersBenchmark}.
  *
- * <p>The manual's table uses {@code --kinds Grapevine,NATS --arrangement 3p --starts 3 --rounds 11}.
+ * <p>The manual's table uses {@code --kinds Grapevine,NATS --arrangement 3p --starts 3 --warmups 0 --rounds 0}.
  * Latency runs to the last subscriber. A shared machine dominates the
  * p99, which therefore does not rank the systems.
  *

@@ -18,7 +18,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import javax.xml.parsers.ParserConfigurationException;
 import org.jspecify.annotations.NullMarked;
 
@@ -33,23 +32,18 @@ public final class BenchmarkReport {
     private static final Path PAGES = Path.of("docs/benchmarks");
     private static final String GRAPEVINE = "Grapevine";
     private static final String SINGLE = "Grapevine (single calls)";
-    private static final String SEQUENTIAL = "Grapevine (sequential calls)";
-    private static final String SMALL = "thousand msg/s of 100 B";
-    private static final String LARGE = "thousand msg/s of 1024 B";
-    private static final String P50 = "p50 µs at 200 msg/s";
-    private static final String P99 = "p99 µs at 200 msg/s";
+    private static final String SMALL = "3p: thousand msg/s of 100 B";
+    private static final String LARGE = "3p: thousand msg/s of 1024 B";
+    private static final String P50 = "3p: p50 µs at 200 msg/s";
+    private static final String P99 = "3p: p99 µs at 200 msg/s";
     private static final String REQUESTS = "Thousand requests/s";
     private static final String JOBS = "Thousand jobs/s";
-    private static final String PUTS = "ms for puts by one";
-    private static final String UPDATES = "ms for updates by all";
 
     /** The smallest ratio that is shown as 1.0. */
     private static final double PARITY = 0.995;
 
     private final Recording three = read("messages-3");
-    private final Recording eight = read("messages-8");
     private final Recording calls = read("calls");
-    private final Recording maps = read("maps");
 
     private BenchmarkReport() {}
 
@@ -66,17 +60,19 @@ public final class BenchmarkReport {
         clusterSizes();
     }
 
-    private static void clusterSizes() throws IOException, ParserConfigurationException {
-        Recording sizes = read("cluster-sizes");
+    private static void clusterSizes() throws IOException {
         List<String> figures = List.of(FORMED, CPU, PACKETS, MESSAGE, WRITE, KILL, FREEZE);
         List<List<String>> rows = new ArrayList<>(List.of(row("Members", figures)));
-        for (String cluster : sizes.systems(FORMED)) {
-            rows.add(row(
-                    cluster,
-                    figures.stream().map(figure -> cell(sizes, figure, cluster)).toList()));
+        for (Recording sizes : List.of(read("cluster-sizes"), read("partial-view"))) {
+            for (String cluster : sizes.systems(FORMED)) {
+                rows.add(row(
+                        cluster,
+                        figures.stream()
+                                .map(figure -> cell(sizes, figure, cluster))
+                                .toList()));
+            }
         }
         replace(SUMMARY, "sizes", rows);
-        SizePlot.write(sizes, List.of(CPU, PACKETS, MESSAGE, KILL, FREEZE), PAGES.resolve("cluster-sizes.svg"));
     }
 
     private static String cell(Recording run, String figure, String system) {
@@ -115,40 +111,20 @@ public final class BenchmarkReport {
         }
     }
 
-    private static List<Comparison> messages(Recording run, String arrangement, String... systems) {
-        List<String> peers = List.of(systems);
-        Stream<Comparison> all = Stream.of(
-                new Comparison("`publish`, 100 B", run, arrangement + SMALL, SINGLE, peers),
-                new Comparison("`publish` in `concatMap`, 100 B", run, arrangement + SMALL, SEQUENTIAL, peers),
-                new Comparison("`publishAll`, 100 B", run, arrangement + SMALL, GRAPEVINE, peers),
-                new Comparison("`publish`, 1 KiB", run, arrangement + LARGE, SINGLE, peers),
-                new Comparison("`publish` in `concatMap`, 1 KiB", run, arrangement + LARGE, SEQUENTIAL, peers),
-                new Comparison("`publishAll`, 1 KiB", run, arrangement + LARGE, GRAPEVINE, peers),
-                new Comparison("median latency", run, arrangement + P50, SINGLE, peers),
-                new Comparison("p99 latency", run, arrangement + P99, SINGLE, peers));
-        return all.filter(each -> !each.system().equals(SEQUENTIAL) || arrangement.startsWith("3p"))
-                .toList();
-    }
-
-    private static List<Comparison> writes(Recording run, String... peers) {
-        return List.of(
-                new Comparison("`put` by one member", run, PUTS, GRAPEVINE, List.of(peers)),
-                new Comparison("`put` by all members", run, UPDATES, GRAPEVINE, List.of(peers)));
-    }
-
     private void summary() throws IOException, ParserConfigurationException {
         List<String> nats = List.of("NATS");
-        List<Comparison> ofThree = messages(three, "3p: ", "NATS", "Redis", "RabbitMQ", "JGroups");
-        List<Comparison> ofEight = messages(eight, "8p: ", "NATS", "Redis");
-        List<Comparison> ofMaps = writes(maps, "JGroups", "Infinispan");
+        List<String> peers = List.of("NATS", "Redis", "JGroups");
+        List<Comparison> ofThree = List.of(
+                new Comparison("`publish`, 100 B", three, SMALL, SINGLE, peers),
+                new Comparison("`publish`, 1 KiB", three, LARGE, SINGLE, peers),
+                new Comparison("median latency", three, P50, SINGLE, peers),
+                new Comparison("p99 latency", three, P99, SINGLE, peers));
         List<Comparison> ofCalls = List.of(
                 new Comparison("`request`, 256 in flight", calls, REQUESTS, GRAPEVINE, nats),
                 new Comparison("`request`, median latency", calls, "p50 µs", GRAPEVINE, nats),
                 new Comparison("`request`, p99 latency", calls, "p99 µs", GRAPEVINE, nats),
                 new Comparison("`sendAll`", calls, JOBS, GRAPEVINE, List.of("Redis Streams", "RabbitMQ")));
         replace(SUMMARY, "three", byPeer("Three processes", ofThree));
-        replace(SUMMARY, "eight", byPeer("Eight processes", ofEight));
-        replace(SUMMARY, "maps", byPeer("10,000 writes", ofMaps));
         List<List<String>> rows = new ArrayList<>(List.of(List.of("Three processes", "Other system", "Ratio")));
         ofCalls.forEach(each -> each.peers().forEach(peer -> rows.add(List.of(each.label(), peer, each.cell(peer)))));
         replace(SUMMARY, "calls", rows);
@@ -159,22 +135,20 @@ public final class BenchmarkReport {
                 2,
                 "Grapevine is ahead",
                 "the peer is ahead");
-        addFastest(plot, "3 processes: ", ofThree);
-        addFastest(plot, "8 processes: ", ofEight);
-        addFastest(plot, "", ofCalls);
-        addFastest(plot, "map: ", ofMaps);
+        addFastest(plot, ofThree);
+        addFastest(plot, ofCalls);
         plot.write(PAGES.resolve("ratios.svg"));
     }
 
     /** Adds each workload's least favourable ratio. */
-    private static void addFastest(RangePlot plot, String prefix, List<Comparison> comparisons) {
+    private static void addFastest(RangePlot plot, List<Comparison> comparisons) {
         for (Comparison each : comparisons) {
             String peer = each.peers().stream()
                     .min(Comparator.comparingDouble(name -> each.ratio(name).median()))
                     .orElseThrow();
             Samples ratio = each.ratio(peer);
             plot.add(
-                    prefix + each.label().replace("`", "") + " (" + peer.split(" ", 2)[0] + ")",
+                    each.label().replace("`", "") + " (" + peer.split(" ", 2)[0] + ")",
                     ratio.median() < PARITY ? "the peer is ahead" : "Grapevine is ahead",
                     ratio);
         }
@@ -187,12 +161,10 @@ public final class BenchmarkReport {
                 10,
                 "100 B",
                 "1 KiB");
-        for (String system : three.systems("3p: " + SMALL)) {
-            if (system.endsWith("baseline")) {
-                continue;
-            }
-            plot.add(name(three, system), "100 B", three.rounds("3p: " + SMALL, system));
-            plot.add(name(three, system), "1 KiB", three.rounds("3p: " + LARGE, system));
+        for (String system : three.systems(SMALL)) {
+            String name = system.equals(SINGLE) ? GRAPEVINE : system;
+            plot.add(name, "100 B", three.rounds(SMALL, system));
+            plot.add(name, "1 KiB", three.rounds(LARGE, system));
         }
         plot.write(PAGES.resolve("throughput.svg"));
     }
@@ -203,15 +175,6 @@ public final class BenchmarkReport {
         comparisons.forEach(each ->
                 rows.add(row(each.label(), each.peers().stream().map(each::cell).toList())));
         return rows;
-    }
-
-    private String name(Recording run, String system) {
-        return switch (system) {
-            case GRAPEVINE -> run.equals(three) || run.equals(eight) ? "Grapevine publishAll" : system;
-            case SINGLE -> "Grapevine publish, flatMap";
-            case SEQUENTIAL -> "Grapevine publish, concatMap";
-            default -> system;
-        };
     }
 
     private static List<String> row(String first, List<String> others) {

@@ -16,8 +16,7 @@ import reactor.core.publisher.Flux;
  * {@link FanoutBenchmark} for messages with a trace header, and for subscribers of patterns, beside plain messages. Run:
  * {@code mvn -Pbench -Dbench.main=dev.grapevine.bench.HeadersAndPatternsBenchmark}, with the same arguments.
  *
- * <p>The manual's result uses {@code --arrangements 3 --bytes 100 --rounds 20}. The header is built and read for each
- * message.
+ * <p>The header is built and read for each message.
  */
 public final class HeadersAndPatternsBenchmark {
 

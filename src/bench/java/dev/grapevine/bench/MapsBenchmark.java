@@ -10,7 +10,7 @@ import java.util.Set;
 /**
  * Replicated maps: how long writes take until all members hold them, what an entry takes of the heap, and how long a read takes.
  * Each kind of cluster has a process of its own and is asked in turn. Run: {@code mvn -Pbench
- * -Dbench.main=dev.grapevine.bench.MapsBenchmark}, with {@code -Pbench,peers} and {@code MapsPeersBenchmark} beside its peers;
+ * -Dbench.main=dev.grapevine.bench.MapsBenchmark};
  * {@code -Dbench.args="--members 8 --writes 10000 --warmups 10 --rounds 11 --entries 1000000 --kinds Grapevine"} to change.
  * A system drops out when its puts have taken {@code --seconds} (20) in all. {@code --entries 0} leaves out heap and reads, and
  * {@code --record} names a file for the {@link Recording} of the writes. {@code --baseline} names the jar of another build,

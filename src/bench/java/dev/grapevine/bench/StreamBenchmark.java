@@ -13,7 +13,7 @@ import reactor.core.scheduler.Schedulers;
  * Measures browser streams with thousands of clients on one Spring Boot instance: delivery, a reconnect of all, and
  * memory.
  *
- * <p>The manual's results use {@code --parts delivery --rounds 3}. The instance has default settings and Actuator's
+ * <p>The instance has default settings and Actuator's
  * meters. The clients run in another process, whose member publishes 100 bytes of JSON per second. WebFlux alone sends
  * the same events from a Reactor sink, without cursors or a buffer. A missing or repeated message or a reset fails the
  * run.

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  * What TLS costs: {@link FanoutBenchmark} with Grapevine alone, without TLS and with it. Run:
  * {@code mvn -Pbench -Dbench.main=dev.grapevine.bench.TlsBenchmark}, with the same arguments.
  *
- * <p>The result includes the cost in both processes. The manual's range covers 100 B and 1 KiB, with the JDK's TLS and
+ * <p>The result includes the cost in both processes. It covers 100 B and 1 KiB, with the JDK's TLS and
  * with netty-tcnative.
  */
 public final class TlsBenchmark {

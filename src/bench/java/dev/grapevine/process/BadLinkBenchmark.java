@@ -20,8 +20,9 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Exposes Grapevine and Serf to the same faults of one host's link, and prints a Markdown table.
  *
- * <p>The manual's results use {@code --rounds 3}, each with a new cluster. The benchmark needs Linux, root, and
- * Debian's iproute2, nftables and serf. Four network namespaces share a bridge, and each runs a member and a Serf agent
+ * <p>The manual's results use {@code --rounds 3 --only forgotten,reaches,loss,saturated}. Each round has a new cluster.
+ * The benchmark needs Linux, root, and Debian's iproute2, nftables and serf.
+ * Four network namespaces share a bridge, and each runs a member and a Serf agent
  * with default settings. Only Grapevine also carries a feed: 3 MB/s with the thin link, and otherwise 50 kB/s.
  *
  * <p>Removals are counted per observer, including the impaired host. The message delay is the longest time until a
@@ -46,13 +47,14 @@ public final class BadLinkBenchmark {
 
     private BadLinkBenchmark() {}
 
-    /** Takes {@code --rounds}, each fault's {@code --seconds}, and {@code --only} with a part of a fault's name. */
+    /** Takes {@code --rounds}, each fault's {@code --seconds}, and {@code --only} with parts of faults' names. */
     public static void main(String[] args) throws IOException, InterruptedException {
         Arguments arguments = new Arguments(args);
         BadLinkBenchmark benchmark = new BadLinkBenchmark();
+        List<String> only = List.of(arguments.text("only", "").split(",", -1));
         for (int round = 0; round < arguments.number("rounds", 3); round++) {
             for (Scenario scenario : SCENARIOS) {
-                if (scenario.name().contains(arguments.text("only", ""))) {
+                if (only.stream().anyMatch(scenario.name()::contains)) {
                     benchmark.run(scenario, Duration.ofSeconds(arguments.number("seconds", 20)));
                 }
             }
