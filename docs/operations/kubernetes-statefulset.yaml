@@ -20,11 +20,15 @@ spec:
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
           nodeTaintsPolicy: Honor # ignores control-plane and lost nodes
-          labelSelector: {matchLabels: {app: orders}}
+          labelSelector:
+            matchLabels: {app: orders}
+            matchExpressions: [{key: statefulset.kubernetes.io/pod-name, operator: Exists}] # not the pods of a Deployment
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway # nodes may have no zone
-          labelSelector: {matchLabels: {app: orders}}
+          labelSelector:
+            matchLabels: {app: orders}
+            matchExpressions: [{key: statefulset.kubernetes.io/pod-name, operator: Exists}]
       securityContext:
         fsGroup: 1000 # lets a process that is not root use the volume, under any user id
         fsGroupChangePolicy: OnRootMismatch # avoids changing every file at each mount

@@ -113,7 +113,7 @@ public final class BenchmarkReport {
 
     private void summary() throws IOException, ParserConfigurationException {
         List<String> nats = List.of("NATS");
-        List<String> peers = List.of("NATS", "Redis", "JGroups");
+        List<String> peers = List.of("NATS", "Redis", "RabbitMQ", "JGroups");
         List<Comparison> ofThree = List.of(
                 new Comparison("`publish`, 100 B", three, SMALL, SINGLE, peers),
                 new Comparison("`publish`, 1 KiB", three, LARGE, SINGLE, peers),

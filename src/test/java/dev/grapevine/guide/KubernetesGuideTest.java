@@ -130,6 +130,8 @@ class KubernetesGuideTest {
                 .remove("matchLabelKeys"));
         JsonNode pod = STATEFUL_SET.at("/spec/template").deepCopy();
         pod.withObject("/spec").remove("securityContext");
+        pod.at("/spec/topologySpreadConstraints")
+                .forEach(each -> each.withObject("/labelSelector").remove("matchExpressions"));
         pod.withArray("/spec/containers/0/env").remove(0);
         pod.withArray("/spec/containers/0/volumeMounts").remove(1);
         pod.withObject("/spec/containers/0/startupProbe").put("failureThreshold", 60);
