@@ -379,4 +379,10 @@ final class BrowserStreamWorkload extends Workload {
     /** The pages are audited throughout. */
     @Override
     void verify() {}
+
+    /** The library refers to a resumed stream from a static table until it is cancelled. */
+    @Override
+    void close() {
+        pages.forEach(page -> page.connection.dispose());
+    }
 }

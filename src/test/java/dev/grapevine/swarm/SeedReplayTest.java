@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.TestScale;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.simulation.SimulatedCluster;
+import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,6 +51,17 @@ class SeedReplayTest {
     @Test
     void aGarbageCollectionDoesNotReopenAnEmptyStore() {
         assertThat(hashOfWriteAfter(System::gc)).isEqualTo(hashOfWriteAfter(() -> {}));
+    }
+
+    /** Thousands of seeds share one heap. */
+    @Test
+    void aFinishedRunWithResumedStreamsCanBeCollected() {
+        WeakReference<SwarmRun> run =
+                new WeakReference<>(new SwarmRun(Plan.plan(1, 3, Feature.BROWSER_STREAMS).fault(Fault.Kind.DEPLOY, 9_000, 0, 0, 1)).execute());
+
+        System.gc();
+
+        assertThat(run.refersTo(null)).isTrue();
     }
 
     private static long hashOfWriteAfter(Runnable pause) {

@@ -159,6 +159,8 @@ final class SwarmRun {
                     "the simulator's invariants hold",
                     false,
                     () -> failure.getMessage().lines().findFirst().orElseThrow());
+        } finally {
+            workloads.forEach(Workload::close);
         }
         return this;
     }

@@ -51,6 +51,9 @@ abstract class Workload {
     /** Checks the end state, once the cluster has healed and been silent. */
     abstract void verify();
 
+    /** Cancels subscriptions that would keep the finished run in memory. */
+    void close() {}
+
     final void verifyCalls() {
         pending.values().removeIf(caller -> !caller.isRunning());
         audit.check("every call ends", pending.isEmpty(), () -> pending.keySet().toString());
