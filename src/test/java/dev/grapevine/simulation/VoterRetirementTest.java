@@ -126,6 +126,37 @@ class VoterRetirementTest {
     }
 
     @Test
+    void aClusterThatStartedEmptyKeepsItsMajorityWhenADirectoryOfTheEarlierOneReturns() {
+        CensusCluster at = new CensusCluster(cluster(4).storage(SyncPolicy.ALWAYS));
+        at.stop(3);
+        at.crash(0, 1, 2);
+        List.of(0, 1, 2).forEach(member -> at.cluster.disk(member).wipe());
+        at.start(0, 1, 2);
+        assertThat(at.confirms(0)).isTrue();
+
+        at.start(3);
+
+        assertThat(List.of(0, 1, 2, 3)).allMatch(at::confirms);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theYoungerHalfOfASplitClusterWithStorageHasNoMajority(boolean restarts) {
+        CensusCluster at = new CensusCluster(cluster(3).storage(SyncPolicy.ALWAYS));
+        at.cluster.grow(6);
+        at.pass(MINUTE);
+        assertThat(at.confirms(5)).isTrue();
+        at.cluster.partition(Set.of(0, 1, 2), Set.of(3, 4, 5));
+        if (restarts) {
+            at.cluster.faults().cutAllPower();
+            at.start(0, 1, 2, 3, 4, 5);
+        }
+        at.pass(MINUTE);
+
+        assertThat(List.of(0, 3)).noneMatch(at::confirms);
+    }
+
+    @Test
     @Tag("full")
     void aRollingDeployGivesOneHalfOfASplitNoMajority() {
         CensusCluster at = new CensusCluster(cluster(6));

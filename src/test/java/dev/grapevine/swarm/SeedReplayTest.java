@@ -56,8 +56,9 @@ class SeedReplayTest {
     /** Thousands of seeds share one heap. */
     @Test
     void aFinishedRunWithResumedStreamsCanBeCollected() {
-        WeakReference<SwarmRun> run =
-                new WeakReference<>(new SwarmRun(Plan.plan(1, 3, Feature.BROWSER_STREAMS).fault(Fault.Kind.DEPLOY, 9_000, 0, 0, 1)).execute());
+        WeakReference<SwarmRun> run = new WeakReference<>(
+                new SwarmRun(Plan.plan(1, 3, Feature.BROWSER_STREAMS).fault(Fault.Kind.DEPLOY, 9_000, 0, 0, 1))
+                        .execute());
 
         System.gc();
 

@@ -310,6 +310,14 @@ class SwarmRegressionTest {
                 .fault(KILL, 68366, 83971, 0));
     }
 
+    @Test
+    void anOldDirectoryDoesNotOutvoteAClusterThatHasLostAllItsDisks() {
+        verify(plan(760L, 4, EXPECTED_MEMBERS, STORAGE, Feature.ATOMIC_MAPS)
+                .fault(SCALE_OUT, 143735, 257, FINISHER, 0)
+                .fault(LOSE_DISK, 159441, 8329, LEAVER, 0, 1, 2, 3)
+                .fault(SCALE_OUT, 222305, 10682, 0));
+    }
+
     private static void verify(Plan plan) {
         assertThat(new SwarmRun(plan).execute().audit.violations).isEmpty();
     }

@@ -268,6 +268,13 @@ final class Census {
         return member.epoch() < self.epoch() && (member.id().equals(self.id()) || sharesDirectory(entry));
     }
 
+    /** Returns whether an absent run is older than this one, and no member has seen it fail. */
+    boolean precedesThisRun(CensusEntry entry) {
+        return entry.status() == Status.MISSING
+                && entry.member().epoch() < self.epoch()
+                && !dead.all().contains(entry.member());
+    }
+
     private boolean sharesDirectory(CensusEntry entry) {
         return storage.directory() != 0 && entry.storage().directory() == storage.directory();
     }

@@ -83,6 +83,7 @@ final class CensusWriter {
                 .forEach(entry -> absentFrom.put(entry.member(), earlier.getOrDefault(entry.member(), now.nanos())));
         if (!census.absent().isEmpty() && isOldest()) {
             census.absent().forEach(entry -> maintain(entry, isAging));
+            breakTie();
             retireNext(now);
         }
         if (isAging) {
@@ -127,6 +128,24 @@ final class CensusWriter {
     /** Returns whether this member is to retire a voter, for which it needs links to a majority. */
     boolean isRetiring() {
         return isRetiring;
+    }
+
+    /**
+     * Restores the majority of a cluster that started empty, and has since learned of as many earlier voters from an old
+     * directory. One slot fewer leaves all majorities overlapping, and only the younger half may remove it.
+     */
+    private void breakTie() {
+        List<CensusEntry> earlier =
+                census.absent().stream().filter(CensusEntry::counts).toList();
+        boolean isTied = writers.expected() > 0
+                && earlier.size() >= writers.expected()
+                && 2 * earlier.size() == census.listedVoters();
+        if (isTied
+                && tracker.votes()
+                && !census.isRestarted()
+                && earlier.stream().allMatch(census::precedesThisRun)) {
+            put(earlier.get(0).replacedBy(self));
+        }
     }
 
     private void retireNext(Time now) {
