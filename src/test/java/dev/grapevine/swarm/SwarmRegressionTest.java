@@ -318,6 +318,14 @@ class SwarmRegressionTest {
                 .fault(SCALE_OUT, 222305, 10682, 0));
     }
 
+    @Test
+    void onlyOneOfTheLastMembersAdoptsTheJobsOfAnother() {
+        verify(plan(306L, 3, JOBS)
+                .fault(LEAVE_AND_STOP, 236099, 1024, JOINER, 0, 1, 2)
+                .fault(STOP, 236100, 500, 2)
+                .fault(ONE_WAY, 238057, 5430, HOLDER, 0));
+    }
+
     private static void verify(Plan plan) {
         assertThat(new SwarmRun(plan).execute().audit.violations).isEmpty();
     }

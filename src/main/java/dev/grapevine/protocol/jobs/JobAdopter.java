@@ -7,6 +7,7 @@ import dev.grapevine.protocol.step.CallEvent.Cause;
 import dev.grapevine.protocol.step.CallEvent.SessionEnded;
 import dev.grapevine.protocol.step.JobPolicy;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -98,7 +99,7 @@ final class JobAdopter {
             } else if (context.mayBeStale() && index.now().nanos() - startedAt < STALE_NANOS) {
                 return startedAt + STALE_NANOS - index.now().nanos();
             }
-            long rank = rank(owner.origin);
+            long rank = rank(owner.origin, isLast ? lastMembers() : index.members());
             for (JobLane lane : List.copyOf(owner.lanes.values())) {
                 long wait = untilAdoption(lane, rank + (defersToWitness(lane) ? 1 : 0), context.isMinority(), isLast);
                 if (wait > 0) {
@@ -116,11 +117,7 @@ final class JobAdopter {
      * job has one possible taker, and the first quarter of a lane stays with its owner, which may be starting it.
      */
     void share(Predicate<CallName> isIdle) {
-        List<Origin> takers = index.owners().stream()
-                .filter(owner ->
-                        owner.releasedAt != null && index.now().nanos() - owner.releasedAt < LAST_RELEASE_NANOS)
-                .map(owner -> owner.origin)
-                .toList();
+        List<Origin> takers = lastMembers();
         index.ownersWithLanes().stream()
                 .flatMap(owner -> owner.lanes.values().stream())
                 .filter(lane -> isShareable(lane, takers) && isIdle.test(lane.key.queue().name))
@@ -134,6 +131,15 @@ final class JobAdopter {
                 .limit(JOBS_PER_AGREEMENT)
                 .toList()
                 .forEach(entry -> table.update(entry, entry.state.with(JobState.Phase.QUEUED, index.self)));
+    }
+
+    /** Members that have left are missing from the view, and from agreements. Only their releases show them at work. */
+    private List<Origin> lastMembers() {
+        return index.owners().stream()
+                .filter(owner ->
+                        owner.releasedAt != null && index.now().nanos() - owner.releasedAt < LAST_RELEASE_NANOS)
+                .map(owner -> owner.origin)
+                .toList();
     }
 
     private static boolean isShareable(JobLane lane, List<Origin> takers) {
@@ -152,9 +158,9 @@ final class JobAdopter {
                         .anyMatch(member -> member.epoch() < Math.min(index.self.epoch(), lane.due.last().time));
     }
 
-    private long rank(Origin owner) {
+    private long rank(Origin owner, Collection<Origin> adopters) {
         long mine = score(owner, index.self);
-        return index.members().stream()
+        return adopters.stream()
                 .filter(member -> !member.equals(owner) && score(owner, member) > mine)
                 .count();
     }
