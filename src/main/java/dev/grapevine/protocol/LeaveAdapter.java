@@ -85,6 +85,7 @@ final class LeaveAdapter implements LeaveCoordinator.Cluster {
     @Override
     public void beginLeave() {
         cores.calls.leave();
+        cores.topics.local().zones().leave();
         cores.quorum.confirmations().flush();
     }
 

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** With zones a payload crosses to each other zone once, and is relayed there. */
@@ -87,6 +88,22 @@ class ZonesTest {
         Mono<Boolean> lock = cluster.node(3).leases(Replicas.all()).tryRun("lock", lease -> Mono.empty());
         assertThat(cluster.await(lock, prompt)).isTrue();
         assertAllGiven(given, 80);
+    }
+
+    @Test
+    void theLastMessageOfAStoppingPublisherReachesLeavingSubscribersInOtherZones() {
+        SimulatedCluster cluster = start(1, "a", "b", "c");
+        List<List<Delivery<String>>> given = listen(cluster);
+        publish(cluster, 0);
+        cluster.advance(Duration.ofSeconds(1));
+        cluster.await(
+                Flux.range(0, MEMBERS).flatMap(i -> cluster.node(i).leave()).then(), Duration.ofSeconds(5));
+
+        publish(cluster, 1);
+        cluster.await(cluster.node(0).stop(), Duration.ofSeconds(5));
+        cluster.advance(Duration.ofSeconds(1));
+
+        assertAllGiven(given, 2);
     }
 
     private static SimulatedCluster start(long seed, String... zones) {

@@ -309,7 +309,7 @@ public final class LocalStreams {
             tree.push(stream, run, -1, out);
             return;
         }
-        boolean isRelayed = !zones.isEmpty() && !stream.isCritical() && run instanceof Publications;
+        boolean isRelayed = zones.isUsed() && !stream.isCritical() && run instanceof Publications;
         if (isRelayed) {
             zones.send(
                     (Publications) run,

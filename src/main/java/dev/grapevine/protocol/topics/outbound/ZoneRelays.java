@@ -30,6 +30,7 @@ public final class ZoneRelays {
     private final Origin self;
     private final Map<String, Zone> zones = new TreeMap<>();
     private final Map<Origin, Zone> zoneOf = new HashMap<>();
+    private boolean isLeaving;
 
     /**
      * Creates an instance with no other zones.
@@ -40,8 +41,13 @@ public final class ZoneRelays {
         this.self = self;
     }
 
-    boolean isEmpty() {
-        return zones.isEmpty();
+    boolean isUsed() {
+        return !isLeaving && !zones.isEmpty();
+    }
+
+    /** Sends directly from now on, because the close of a link could overtake the last messages on a relay. */
+    public void leave() {
+        isLeaving = true;
     }
 
     /** Adds a linked member of another zone. */
