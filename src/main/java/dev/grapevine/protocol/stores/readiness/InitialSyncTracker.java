@@ -164,8 +164,10 @@ final class InitialSyncTracker {
     }
 
     void linkDown(Origin origin, Time now) {
-        graceFrom = now.nanos();
         SyncSource peer = peers.remove(origin);
+        if (peer == null || !peer.hasLeftWithoutCluster()) {
+            graceFrom = now.nanos();
+        }
         if (peer != null && (reference == null || peer.equals(reference))) {
             lost.putIfAbsent(origin, peer);
             reference = peers.values().stream()

@@ -67,6 +67,11 @@ final class SyncSource {
         return list != null && list.ready() && !list.lacksData();
     }
 
+    /** Returns whether it has left before it found a running cluster, so that its loss hides none. */
+    boolean hasLeftWithoutCluster() {
+        return hasEnded && list != null && !list.ready() && !list.refused() && !list.lacksData();
+    }
+
     boolean isQuiet(Time now) {
         return now.nanos() - lastDigestAt >= QUIET_NANOS;
     }

@@ -203,6 +203,32 @@ class InitialSyncTrackerTest {
     }
 
     @Test
+    void theLeaveOfAPeerThatFoundNoClusterDoesNotRestartTheGracePeriod() {
+        assertThat(unmetAfterLosingStartingPeer(true, false)).isEmpty();
+    }
+
+    @Test
+    void theCrashOfAStartingPeerRestartsTheGracePeriod() {
+        assertThat(unmetAfterLosingStartingPeer(false, false)).contains("grace-period");
+    }
+
+    @Test
+    void theLeaveOfAPeerThatWasSyncingRestartsTheGracePeriod() {
+        assertThat(unmetAfterLosingStartingPeer(true, true)).contains("grace-period");
+    }
+
+    private List<String> unmetAfterLosingStartingPeer(boolean hasLeft, boolean isBehind) {
+        link(PEER, new StoreList(false, List.of(), false, isBehind, 0));
+        pass(4000);
+        if (hasLeft) {
+            readiness.left(PEER);
+        }
+        readiness.linkDown(PEER, now);
+        pass(1000);
+        return look(new Cluster(new PeerSearch(false, true, List.of()), peer -> true, 0, false, 1));
+    }
+
+    @Test
     void everyUnreadyStateNamesItsCondition() {
         PeerSearch done = new PeerSearch(false, false, List.of());
         assertThat(look(true)).containsExactly("seeds");
