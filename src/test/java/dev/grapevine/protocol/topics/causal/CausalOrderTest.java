@@ -425,6 +425,19 @@ class CausalOrderTest {
     }
 
     @Test
+    void inPartialViewModeADepartedPublishersTailThatNoNeighbourAdvertisesIsAwaitedForFiveSeconds() {
+        receive(ANN, 1, sealed("m1"));
+        node.partial(true);
+        node.absent(ANN);
+        node.linkDown(ANN);
+        node.memberGone(ANN);
+        receive(BEN, 1, sealed("m1", upTo(ANN, 2)));
+
+        assertThat(node.after(Duration.ofMillis(4_999))).doesNotContain(deliver(BEN, 1, 1));
+        assertThat(node.after(Duration.ofMillis(1))).containsSubsequence(GIVEN_UP, deliver(BEN, 1, 1));
+    }
+
+    @Test
     void whatThisMemberSaidInAnEarlierLifeIsNotWaitedFor() {
         Fixture partial = Fixture.partial(DisseminationSettings.DEFAULT, BEN);
         Origin before = new Origin(SELF.id(), SELF.epoch() - 1);
