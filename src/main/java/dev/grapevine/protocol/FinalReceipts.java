@@ -52,7 +52,15 @@ final class FinalReceipts {
     }
 
     static boolean isRequest(DisseminationFrame frame) {
-        return frame instanceof DisseminationFrame.CreditRequest request && STREAMS.contains(request.topic());
+        return endsDataLane(frame) || endsCriticalLane(frame);
+    }
+
+    static boolean endsDataLane(DisseminationFrame frame) {
+        return frame instanceof DisseminationFrame.CreditRequest request && NORMAL.equals(request.topic());
+    }
+
+    static boolean endsCriticalLane(DisseminationFrame frame) {
+        return frame instanceof DisseminationFrame.CreditRequest request && CRITICAL.equals(request.topic());
     }
 
     void receive(Origin peer, DisseminationFrame frame) {

@@ -168,12 +168,6 @@ abstract class MessageWorkload extends Workload {
                                 && publisher.leftAt <= now()
                                 && publisher.exitedAt > inbox.since - TRANSFER
                                 && now() < inbox.since + TRANSFER),
-                upTo(
-                        "a critical message raced with a stop",
-                        () -> gap.isOpenEnded()
-                                && sent.stream()
-                                        .anyMatch(message ->
-                                                message.publisher().equals(publisher) && message.racesWithStop(now()))),
                 unless(
                         "one of the two was joining or leaving",
                         () -> gap.isOpenEnded()
