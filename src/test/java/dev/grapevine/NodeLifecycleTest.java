@@ -264,6 +264,7 @@ class NodeLifecycleTest {
                 .verify(PATIENCE);
         node.stop().block(PATIENCE);
         assertThat(node.state()).isEqualTo(NodeState.STOPPED);
+        thrown.set(null); // a topic that was garbage-collected reads the clock when it is opened again
         StepVerifier.create(node.topic("t", Codecs.utf8()).publish("late"))
                 .expectError(IllegalStateException.class)
                 .verify(PATIENCE);
