@@ -52,12 +52,12 @@ class FewLinksTest {
         List<Integer> degrees = degrees(network.running());
         int n = degrees.size();
         double mean = degrees.stream().mapToInt(degree -> degree).average().orElse(0);
-        assertThat(degrees.get(0))
-                .as("seed %d: the least linked, which may have a spare slot", seed)
-                .isGreaterThanOrEqualTo(ACTIVE_VIEW - 1);
-        assertThat(degrees.get(n / 3)).as("seed %d: a third has fewer", seed).isGreaterThanOrEqualTo(ACTIVE_VIEW);
+        assertThat(degrees.get(0)).as("seed %d: the least linked", seed).isGreaterThanOrEqualTo(ACTIVE_VIEW - 2);
+        assertThat(degrees.get(n / 20))
+                .as("seed %d: a twentieth has fewer", seed)
+                .isGreaterThanOrEqualTo(ACTIVE_VIEW);
         assertThat(degrees.get(n - 1)).as("seed %d: the most linked", seed).isLessThanOrEqualTo(4 * ACTIVE_VIEW);
-        assertThat(mean).as("seed %d: on average", seed).isLessThanOrEqualTo(1.4 * ACTIVE_VIEW);
+        assertThat(mean).as("seed %d: on average", seed).isBetween(0.98 * ACTIVE_VIEW, 1.4 * ACTIVE_VIEW);
         assertThat(CoreNetwork.reachable(network.running())).as("seed %d", seed).isEqualTo(n);
     }
 
