@@ -7,8 +7,10 @@ import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.readiness.InitialSyncTracker.LocalState;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** What a peer has announced to a member in its initial sync. */
@@ -21,6 +23,7 @@ final class SyncSource {
     /** The first context that it reported for each store, so that later writes do not delay readiness. */
     private final Map<String, CausalContext> contexts = new TreeMap<>();
 
+    private Set<String> listedNames = Set.of();
     private long lastDigestAt;
 
     @Nullable StoreList list;
@@ -49,12 +52,14 @@ final class SyncSource {
         }
         wasReady |= list == null && next.ready();
         list = next;
+        listedNames = next.stores().stream().map(StoreList.Held::name).collect(Collectors.toSet());
         incompleteUntil = now.nanos()
                 + Math.min(next.incompleteMillis(), InitialSyncTracker.INCOMPLETE_FOR.toMillis()) * 1_000_000;
     }
 
     void digest(String store, CausalContext context, Time now) {
-        if (contexts.putIfAbsent(store, context) == null) {
+        // The stores that it has opened since its list must not postpone the request for an overdue digest.
+        if (contexts.putIfAbsent(store, context) == null && (list == null || listedNames.contains(store))) {
             lastDigestAt = now.nanos();
         }
     }

@@ -118,6 +118,16 @@ class InitialSyncTrackerTest {
     }
 
     @Test
+    void theDigestOfAnUnlistedStoreDoesNotPostponeTheRequestForAMissingOne() {
+        link(PEER, new StoreList(true, List.of(new Held("flags", 5))));
+        pass(900);
+        readiness.digest(PEER, "opened later", context(1), now);
+        pass(100);
+        look(false);
+        assertThat(asked).containsExactly(PEER + " flags");
+    }
+
+    @Test
     void whatIsMissingIsNamedAsItsUserCallsIt() {
         readiness.linkUp(PEER, now);
         list(PEER, new StoreList(true, List.of(new Held(TypedValue.store("visits"), 5))));
