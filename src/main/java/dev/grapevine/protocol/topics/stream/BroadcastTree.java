@@ -76,7 +76,8 @@ public final class BroadcastTree {
 
     /**
      * Handles a duplicate run by pruning the redundant link: the sender's, or the parent's if the sender's path is
-     * shorter. Duplicates from a neighbour that was asked for a repair are ignored.
+     * shorter. Duplicates from a neighbour that was asked for a repair are ignored. So are all while there is no parent,
+     * as when the publisher sends over a link outside the overlay, because no link would be left.
      */
     public void duplicate(KnownStream stream, Neighbour sender, Pushed run, long now, Effects out) {
         TreeEdges edges = stream.edges();
@@ -88,7 +89,9 @@ public final class BroadcastTree {
         edges.distance(slot, length(run.way()));
         PathMetrics way = run.way().on(sender.micros());
         Neighbour parent = neighbours.at(edges.parent());
-        if (parent != null && !edges.wasPruned(slot) && length(way) < length(edges.way())) {
+        if (parent == null) {
+            return;
+        } else if (!edges.wasPruned(slot) && length(way) < length(edges.way())) {
             edges.parent(slot, way);
             prune(stream, parent, out);
         } else {

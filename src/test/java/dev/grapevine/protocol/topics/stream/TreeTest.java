@@ -82,6 +82,15 @@ class TreeTest {
     }
 
     @Test
+    void noLinkIsPrunedWhileThePublisherSendsFromOutsideTheOverlay() {
+        node.receive(ANN, run(ANN, NEWS, 1, 1));
+
+        for (Origin neighbour : List.of(BEN, CLE, DAN)) {
+            assertThat(receive(neighbour, 1, 1)).containsExactly(noted(ProtocolEvent.DUPLICATE_MESSAGE, 1));
+        }
+    }
+
+    @Test
     void theLinkThatIsFirstWithNewMessagesIsNotPrunedForARepetition() {
         receive(CLE, 1, 1);
 
