@@ -207,6 +207,7 @@ public final class FrameCodec {
             case FrameType.SETTLED_ANSWER -> SettledWire.readAnswer(in);
             case FrameType.STORE_LIST -> AntiEntropyWire.readList(in);
             case FrameType.NEIGHBOUR -> OverlayWire.readNeighbour(in);
+            case FrameType.VACANCY -> OverlayWire.readVacancy(in);
             case FrameType.KEEP -> new OverlayFrame.Keep();
             case FrameType.RELEASE -> new OverlayFrame.Release();
             case FrameType.DISCONNECT -> new OverlayFrame.Disconnect();

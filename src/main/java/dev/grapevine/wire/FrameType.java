@@ -60,6 +60,7 @@ final class FrameType {
     static final int SHUFFLE = 0x35;
     static final int SHUFFLE_REPLY = 0x36;
     static final int KEEP = 0x37;
+    static final int VACANCY = 0x38;
 
     static final int OFFER = 0x40;
     static final int ANSWER = 0x41;

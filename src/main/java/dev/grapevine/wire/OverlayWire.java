@@ -8,6 +8,7 @@ import dev.grapevine.protocol.frame.OverlayFrame.Join;
 import dev.grapevine.protocol.frame.OverlayFrame.Neighbour;
 import dev.grapevine.protocol.frame.OverlayFrame.Shuffle;
 import dev.grapevine.protocol.frame.OverlayFrame.ShuffleReply;
+import dev.grapevine.protocol.frame.OverlayFrame.Vacancy;
 import java.util.List;
 
 /** Encodes and decodes the bodies of HyParView overlay frames. */
@@ -32,6 +33,11 @@ final class OverlayWire {
             int body = out.open(FrameType.SHUFFLE_REPLY);
             writeOrigins(out, reply.path(), OverlayFrame.MAX_STEPS, "path");
             writeOrigins(out, reply.sample(), OverlayFrame.MAX_SAMPLE, "sample");
+            out.close(body);
+        } else if (frame instanceof Vacancy walk) {
+            int body = out.open(FrameType.VACANCY);
+            ValueWire.writeOrigin(out, walk.member());
+            out.writeVarint(walk.steps(), "steps");
             out.close(body);
         } else if (frame instanceof OverlayFrame.Keep) {
             out.close(out.open(FrameType.KEEP));
@@ -60,6 +66,10 @@ final class OverlayWire {
 
     static ForwardJoin readForwardJoin(WireReader in) {
         return new ForwardJoin(in.readOrigin(), ValueWire.readAddress(in), in.readInt(OverlayFrame.MAX_STEPS, "steps"));
+    }
+
+    static Vacancy readVacancy(WireReader in) {
+        return new Vacancy(in.readOrigin(), in.readInt(OverlayFrame.VACANCY_STEPS, "steps"));
     }
 
     static Shuffle readShuffle(WireReader in) {

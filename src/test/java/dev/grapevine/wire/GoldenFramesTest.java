@@ -255,6 +255,7 @@ class GoldenFramesTest {
                 new OverlayFrame.Neighbour(true),
                 new OverlayFrame.Release(),
                 new OverlayFrame.Keep(),
+                new OverlayFrame.Vacancy(A, 31),
                 new OverlayFrame.Disconnect(),
                 new OverlayFrame.Join(),
                 new OverlayFrame.ForwardJoin(A, MEMBER.address(), 6),

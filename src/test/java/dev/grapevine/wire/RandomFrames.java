@@ -81,6 +81,7 @@ final class RandomFrames {
                 () -> new OverlayFrame.Neighbour(random.nextBoolean()),
                 OverlayFrame.Release::new,
                 OverlayFrame.Keep::new,
+                () -> new OverlayFrame.Vacancy(origin(), random.nextInt(OverlayFrame.VACANCY_STEPS + 1)),
                 OverlayFrame.Disconnect::new,
                 OverlayFrame.Join::new,
                 () -> new OverlayFrame.ForwardJoin(origin(), member().address(), random.nextInt(7)),

@@ -15,6 +15,9 @@ public sealed interface OverlayFrame extends Frame {
     /** The maximum length of a random walk, in hops taken and remaining. A longer walk is rejected. */
     int MAX_STEPS = 16;
 
+    /** The length of a {@link Vacancy} walk. In a steady cluster, it leaves about 2 % of the views with a free slot. */
+    int VACANCY_STEPS = 32;
+
     /** The maximum number of members in a shuffle sample. A larger sample is rejected. */
     int MAX_SAMPLE = 64;
 
@@ -50,6 +53,19 @@ public sealed interface OverlayFrame extends Frame {
      * @param urgent whether the sender has no neighbours, in which case it is not refused (high priority in the paper)
      */
     record Neighbour(boolean urgent) implements OverlayFrame {}
+
+    /**
+     * A random walk that advertises a member's last free slot. The first member with a free slot of its own asks it.
+     *
+     * @param member the member that lacks one neighbour
+     * @param steps the remaining hops, at most {@link #VACANCY_STEPS}
+     */
+    record Vacancy(Origin member, int steps) implements OverlayFrame {
+        @Override
+        public int size() {
+            return 16 + SizeBounds.ORIGIN;
+        }
+    }
 
     /** States that the receiver is not in the sender's active view. It also serves to refuse a request. */
     record Disconnect() implements OverlayFrame {}

@@ -16,6 +16,9 @@ public final class ProtocolVersion {
     /** The first version that forwards writes along broadcast trees. */
     public static final int WRITE_TREES = 8;
 
+    /** The first version that forwards {@link OverlayFrame.Vacancy} walks. */
+    public static final int VACANCIES = 8;
+
     /** The first release that speaks {@link #OLDEST}, through which earlier ones must be upgraded. */
     public static final String OLDEST_RELEASE = "0.5.0";
 

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -71,7 +72,11 @@ final class ActiveView {
 
     /** Returns a uniformly random neighbour that is not in the list. */
     @Nullable Origin randomBut(List<Origin> these) {
-        return RandomSelection.one(held, peer -> !these.contains(peer), random);
+        return random(peer -> !these.contains(peer));
+    }
+
+    @Nullable Origin random(Predicate<Origin> suits) {
+        return RandomSelection.one(held, suits, random);
     }
 
     @Nullable Request request(Origin peer) {

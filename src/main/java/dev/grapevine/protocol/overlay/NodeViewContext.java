@@ -46,6 +46,12 @@ final class NodeViewContext implements ViewContext {
     }
 
     @Override
+    public boolean speaks(Origin peer, int version) {
+        OpenLink link = links.get(peer);
+        return link != null && link.version >= version;
+    }
+
+    @Override
     public Address addressOfPeer(Origin peer) {
         return Objects.requireNonNull(links.get(peer)).address();
     }

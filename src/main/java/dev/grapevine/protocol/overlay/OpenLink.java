@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 final class OpenLink {
 
     final Member peer;
+    final int version;
     final long since;
 
     /** The time of its last use. */
@@ -28,8 +29,9 @@ final class OpenLink {
     /** Whether the peer has left the cluster and has yet to stop. */
     boolean isDeparting;
 
-    OpenLink(Member peer, long now) {
+    OpenLink(Member peer, int version, long now) {
         this.peer = peer;
+        this.version = version;
         this.since = now;
         this.usedAt = now;
     }

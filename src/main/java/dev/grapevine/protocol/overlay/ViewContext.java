@@ -17,6 +17,9 @@ interface ViewContext {
     /** Returns whether the link to a member is open and not released. */
     boolean isOpen(Origin member);
 
+    /** Returns whether a peer is linked, and speaks a protocol version. */
+    boolean speaks(Origin peer, int version);
+
     /** Returns the peers whose link is open and not released. */
     List<Origin> open();
 

@@ -14,7 +14,7 @@ import java.time.Duration;
  * whole cluster.
  *
  * @param activeView the maximum number of neighbours, which is a symmetric relation; default 10. From 5 on, a node
- *     that lacks only one waits to be asked
+ *     that lacks only one advertises the slot instead of dialling
  * @param passiveView the number of members kept as replacements for neighbours; default 60
  * @param activeWalk the number of hops of a join before a node accepts the new member as a neighbour (ARWL);
  *     default 6. From 1 to 15
@@ -25,7 +25,7 @@ import java.time.Duration;
  * @param shuffleInterval the interval at which a node redraws its passive view from the member table; default 30 s,
  *     shortened by up to half by jitter
  * @param renewInterval the interval at which a node asks a random present member to become a neighbour even if its view
- *     is full, evicting another; default 5 min, shortened by up to half by jitter. This addition to the paper
+ *     is full, evicting another; default 5 min, shortened by up to a quarter by jitter. This addition to the paper
  *     reconnects closed components of the overlay, such as the two sides of a healed partition
  */
 public record ViewSettings(

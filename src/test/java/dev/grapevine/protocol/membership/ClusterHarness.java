@@ -6,6 +6,7 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.MembershipFrame;
+import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.overlay.OverlayCore;
 import dev.grapevine.protocol.overlay.OverlaySettings;
 import dev.grapevine.protocol.peer.FakeCluster;
@@ -417,7 +418,7 @@ final class ClusterHarness {
     private void linkUp(Node node, Node peer, @Nullable Address dialled) {
         node.step(() -> {
             node.swim.linkUp(peer.member, dialled != null, time(), node::carryOut);
-            node.overlay.linkUp(peer.member, dialled, time(), node::carryOut);
+            node.overlay.linkUp(peer.member, dialled, ProtocolVersion.CURRENT, time(), node::carryOut);
         });
     }
 

@@ -24,6 +24,7 @@ class HyParViewScript {
             ViewSettings.DEFAULT.withViews(2, 4).withWalks(3, 1).withRenewInterval(Duration.ofHours(1));
 
     final List<Effect> effects = new ArrayList<>();
+    final List<Integer> older = new ArrayList<>();
     final List<Address> dialled = new ArrayList<>();
     final TreeSet<Integer> present = new TreeSet<>();
     final TreeSet<Origin> open = new TreeSet<>();
@@ -35,13 +36,18 @@ class HyParViewScript {
 
     final HyParView views = new HyParView(
             member(0),
-            SMALL,
+            settings(),
             new DialBackoff(OverlaySettings.DEFAULT, random),
             new ViewContext() {
                 @Override
                 public Address addressOf(Origin member) {
                     int number = SimulatedOverlay.numberOf(member);
                     return present.contains(number) ? SimulatedOverlay.address(number) : null;
+                }
+
+                @Override
+                public boolean speaks(Origin peer, int version) {
+                    return !older.contains(SimulatedOverlay.numberOf(peer));
                 }
 
                 @Override
@@ -72,6 +78,10 @@ class HyParViewScript {
                 }
             },
             random);
+
+    ViewSettings settings() {
+        return SMALL;
+    }
 
     static Origin member(int number) {
         return new Origin(new MemberId(0, number), 1);

@@ -7,6 +7,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
@@ -92,7 +93,7 @@ class LostMembersTest {
         Address seed = new Address("seed", 1);
         core.join(List.of(seed), false, now(), effects::add);
         changed(member(7, 1, 7), MemberStatus.ALIVE);
-        core.linkUp(member(7, 1, 7), null, now(), effects::add);
+        core.linkUp(member(7, 1, 7), null, ProtocolVersion.CURRENT, now(), effects::add);
         for (int i = 100; i < 1100; i++) {
             lose(member(i, 1, i));
         }
@@ -106,7 +107,7 @@ class LostMembersTest {
         lose(earlier);
         Member later = member(7, 2, 70);
         changed(later, MemberStatus.ALIVE);
-        core.linkUp(later, null, now(), effects::add);
+        core.linkUp(later, null, ProtocolVersion.CURRENT, now(), effects::add);
         effects.clear();
         assertThat(dials(60_000)).isEmpty();
     }

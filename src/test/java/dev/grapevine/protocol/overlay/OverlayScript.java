@@ -5,6 +5,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
@@ -68,7 +69,7 @@ abstract class OverlayScript {
     }
 
     List<Effect> linkUp(Member member) {
-        core.linkUp(member, null, now(), effects::add);
+        core.linkUp(member, null, ProtocolVersion.CURRENT, now(), effects::add);
         return taken();
     }
 
@@ -76,7 +77,7 @@ abstract class OverlayScript {
         core.memberChanged(member, MemberStatus.ALIVE, now());
         core.settle(now(), effects::add);
         effects.removeIf(effect -> effect instanceof Effect.Dial);
-        core.linkUp(member, dialled, now(), effects::add);
+        core.linkUp(member, dialled, ProtocolVersion.CURRENT, now(), effects::add);
         return taken();
     }
 
@@ -98,7 +99,7 @@ abstract class OverlayScript {
         core.memberChanged(member, MemberStatus.ALIVE, now());
         core.settle(now(), effects::add);
         effects.removeIf(effect -> effect instanceof Effect.Dial);
-        core.linkUp(member, null, now(), effects::add);
+        core.linkUp(member, null, ProtocolVersion.CURRENT, now(), effects::add);
         return taken();
     }
 

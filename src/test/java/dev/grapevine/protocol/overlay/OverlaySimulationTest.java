@@ -23,16 +23,14 @@ class OverlaySimulationTest {
     }
 
     @Test
-    void whoJoinedOneByOneIsOneRandomGraphOfDegreeFourOrFiveAfterTenCycles() {
+    void whoJoinedOneByOneIsOneRandomGraphOfDegreeFiveAfterTenCycles() {
         for (long seed = 1; seed <= TestScale.seeds(3); seed++) {
             OverlayShape shape = new OverlayShape(settled(seed, false));
             assertThat(shape.oneSided()).as("seed %d", seed).isZero();
             assertThat(shape.connected()).as("seed %d", seed).isEqualTo(1);
             Map<Integer, Integer> degrees = shape.degrees();
             assertThat(degrees.keySet()).as("seed %d", seed).containsExactly(4, 5);
-            assertThat(degrees.get(5))
-                    .as("seed %d: %s", seed, degrees)
-                    .isBetween(MEMBERS * 60 / 100, MEMBERS * 80 / 100);
+            assertThat(degrees.get(5)).as("seed %d: %s", seed, degrees).isGreaterThan(MEMBERS * 95 / 100);
             assertThat(shape.meanPath(100, seed)).as("seed %d", seed).isBetween(4.1, 4.6);
             assertThat(shape.clustering()).as("seed %d", seed).isLessThan(0.03);
         }

@@ -14,6 +14,7 @@ import dev.grapevine.protocol.frame.OverlayFrame.ForwardJoin;
 import dev.grapevine.protocol.frame.OverlayFrame.Join;
 import dev.grapevine.protocol.frame.OverlayFrame.Neighbour;
 import dev.grapevine.protocol.frame.OverlayFrame.Release;
+import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
@@ -85,7 +86,7 @@ class PartialViewTest {
     }
 
     private List<Effect> linkUp(Member peer, boolean dialled) {
-        core.linkUp(peer, dialled ? peer.address() : null, now(), effects::add);
+        core.linkUp(peer, dialled ? peer.address() : null, ProtocolVersion.CURRENT, now(), effects::add);
         return taken();
     }
 
@@ -117,7 +118,7 @@ class PartialViewTest {
         for (int i = 1; i <= others; i++) {
             core.memberChanged(member(i), MemberStatus.ALIVE, now());
             core.settle(now(), effects::add);
-            core.linkUp(member(i), null, now(), effects::add);
+            core.linkUp(member(i), null, ProtocolVersion.CURRENT, now(), effects::add);
         }
         return taken();
     }
@@ -294,7 +295,7 @@ class PartialViewTest {
         List<Effect> effects = hears(held.get(0), new ForwardJoin(unheardOf.origin(), unheardOf.address(), 0));
         assertThat(dialled(effects)).containsExactly(unheardOf);
         Member liar = new Member(new Origin(new MemberId(0, 78), 1), "m78", unheardOf.address(), "", Map.of());
-        core.linkUp(liar, unheardOf.address(), now(), this.effects::add);
+        core.linkUp(liar, unheardOf.address(), ProtocolVersion.CURRENT, now(), this.effects::add);
         assertThat(taken()).isEmpty();
         assertThat(neighbours).hasSize(2);
     }

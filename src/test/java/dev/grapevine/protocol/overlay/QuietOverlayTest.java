@@ -11,6 +11,7 @@ import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -52,7 +53,9 @@ class QuietOverlayTest {
 
             assertThat(overlay.dials).as("seed %d", seed).isEqualTo(dials);
             assertThat(overlay.frames).as("seed %d", seed).isEqualTo(frames);
-            assertThat(new OverlayShape(overlay).degrees()).containsOnlyKeys(9, 10);
+            Map<Integer, Integer> degrees = new OverlayShape(overlay).degrees();
+            assertThat(degrees.keySet()).isSubsetOf(9, 10);
+            assertThat(degrees.get(10)).as("seed %d", seed).isGreaterThan(MEMBERS * 95 / 100);
         }
     }
 

@@ -65,6 +65,11 @@ public final class SimulatedOverlay {
         }
 
         @Override
+        public boolean speaks(Origin peer, int version) {
+            return true;
+        }
+
+        @Override
         public @Nullable Origin drawPresent() {
             if (table || !entered) {
                 return anyAlive(this); // a newcomer knows a contact in any case

@@ -7,6 +7,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
@@ -105,7 +106,12 @@ class SupersededTest {
         failed(SEED, DialFailure.SUPERSEDED);
         assertThat(failed(SEED, DialFailure.CONNECTION_REFUSED)).containsExactly(JoinState.SEEKING);
         failed(SEED, DialFailure.SUPERSEDED);
-        core.linkUp(new Member(other.origin(), "x", SEED, "", Map.of()), SEED, now(), effects::add);
+        core.linkUp(
+                new Member(other.origin(), "x", SEED, "", Map.of()),
+                SEED,
+                ProtocolVersion.CURRENT,
+                now(),
+                effects::add);
         assertThat(states())
                 .as("a link counts as reached; the member is not in the view yet")
                 .doesNotContain(JoinState.SUPERSEDED);
