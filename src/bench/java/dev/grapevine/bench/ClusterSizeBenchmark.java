@@ -17,7 +17,7 @@ import org.jspecify.annotations.NullMarked;
  * <p>It needs Linux and Debian's {@code serf}. It counts the packets of the loopback interface, so run it in a network
  * namespace of its own, or on a quiet machine. {@code --mesh}, {@code --partial} and {@code --serf} list the sizes for each
  * system. Partial-view mode is forced by a {@code maxPeers} of 24. The manual's table uses
- * {@code --mesh 180 --partial '' --serf 180} and {@code --mesh '' --partial 100,500 --serf ''}.
+ * {@code --mesh 180 --partial , --serf 180} and {@code --mesh , --partial 100,500 --serf ,}. A comma is an empty list.
  *
  * <p>Each cluster runs once. Its members start {@code --pause} milliseconds apart, or three times that in a
  * full mesh of more than 180. Up to 100 members, each publishes
