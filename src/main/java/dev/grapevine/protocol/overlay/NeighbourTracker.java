@@ -7,7 +7,7 @@ import java.util.TreeSet;
 
 /**
  * Tracks the node's neighbours and emits their changes. In a full mesh every linked peer is a neighbour. In
- * partial-view mode the neighbours are the active view, plus the remaining mesh links until they are released.
+ * partial-view mode the neighbours are the active view, plus the remaining mesh links for one idle timeout.
  */
 final class NeighbourTracker {
 

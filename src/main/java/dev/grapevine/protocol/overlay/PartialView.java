@@ -61,6 +61,7 @@ final class PartialView {
     int queuedDials;
 
     private boolean active;
+    private long enteredAt;
     private long nextLost;
     private int returned;
     private long returnedSince;
@@ -108,6 +109,7 @@ final class PartialView {
     void enter(long now, Effects out) {
         out.add(new Effect.ModeChanged(true, present.size(), settings.maxPeers()));
         active = true;
+        enteredAt = now;
         nextLost = now + backoff.slow();
         links.all().forEach(link -> link.usedAt = now);
         if (!hasLeft()) {
@@ -312,6 +314,9 @@ final class PartialView {
         int open = links.select(link -> true).size() + queuedDials;
         long linkIdle = settings.linkIdle().toNanos();
         for (OpenLink link : unused) {
+            if (now - enteredAt >= linkIdle) {
+                neighbours.down(link.origin(), out); // a link of the mesh may stay in use, and is then never released
+            }
             boolean isKeptOnDemand = link.keptAt != null && now - link.keptAt < linkIdle && open <= maxLinks;
             if (isKeptOnDemand) {
                 continue;

@@ -375,6 +375,20 @@ class PartialViewTest {
     }
 
     @Test
+    void aMeshLinkThatIsKeptOnDemandStopsBeingANeighbourAfterTheSwitch() {
+        mesh(16);
+        Member neighbour = accept(changed(member(17), MemberStatus.ALIVE));
+        Member caller = member(neighbour.equals(member(3)) ? 4 : 3);
+
+        run(8_000);
+        hears(caller, new OverlayFrame.Keep());
+        assertThat(neighbours).contains(number(caller.origin()));
+
+        assertThat(run(4_000)).doesNotContain(says(caller, new Release()));
+        assertThat(neighbours).contains(number(neighbour.origin())).doesNotContain(number(caller.origin()));
+    }
+
+    @Test
     void aNeighbourWhoseDisconnectWasLostIsDroppedWhenItKeepsTheLinkOnDemand() {
         Member peer = viewOf20().get(0);
         closeReleased();
