@@ -23,6 +23,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
+import dev.grapevine.protocol.frame.DisseminationFrame.UnknownStream;
 import dev.grapevine.protocol.frame.PathMetrics;
 import java.util.List;
 
@@ -40,9 +41,9 @@ final class DisseminationWire {
         } else if (frame instanceof StreamDigest digest) {
             writeDigest(out, digest);
         } else if (frame instanceof StreamQuery query) {
-            int body = out.open(FrameType.STREAM_QUERY);
-            writeStream(out, query.origin(), query.topic());
-            out.close(body);
+            writeStream(out, FrameType.STREAM_QUERY, query.origin(), query.topic());
+        } else if (frame instanceof UnknownStream unknown) {
+            writeStream(out, FrameType.UNKNOWN_STREAM, unknown.origin(), unknown.topic());
         } else if (frame instanceof Pull pull) {
             writeRange(out, FrameType.PULL, pull.origin(), pull.topic(), pull.from(), pull.to());
         } else if (frame instanceof Unavailable gone) {
@@ -70,6 +71,12 @@ final class DisseminationWire {
         } else {
             writeLarge(out, frame);
         }
+    }
+
+    private static void writeStream(WireWriter out, int type, Origin origin, String topic) {
+        int body = out.open(type);
+        writeStream(out, origin, topic);
+        out.close(body);
     }
 
     private static void writeCredit(WireWriter out, Credit credit) {
@@ -245,6 +252,10 @@ final class DisseminationWire {
 
     static StreamQuery readQuery(WireReader in) {
         return new StreamQuery(in.readOrigin(), ValueWire.readName(in));
+    }
+
+    static UnknownStream readUnknown(WireReader in) {
+        return new UnknownStream(in.readOrigin(), ValueWire.readName(in));
     }
 
     static Pull readPull(WireReader in) {

@@ -171,6 +171,7 @@ public final class FrameCodec {
             case FrameType.PUBLICATIONS -> DisseminationWire.readPublications(in);
             case FrameType.STREAM_DIGEST -> DisseminationWire.readDigest(in);
             case FrameType.STREAM_QUERY -> DisseminationWire.readQuery(in);
+            case FrameType.UNKNOWN_STREAM -> DisseminationWire.readUnknown(in);
             case FrameType.PULL -> DisseminationWire.readPull(in);
             case FrameType.UNAVAILABLE -> DisseminationWire.readUnavailable(in);
             case FrameType.GRAFT -> DisseminationWire.readGraft(in);

@@ -71,6 +71,7 @@ final class FrameType {
 
     static final int HISTORY_QUERY = 0x60;
     static final int HISTORY = 0x61;
+    static final int UNKNOWN_STREAM = 0x62;
 
     static final int COMPRESSED = 0x70;
     static final int SETTLED_QUERY = 0x71;

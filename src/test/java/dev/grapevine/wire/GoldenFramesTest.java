@@ -61,6 +61,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.TimeMark;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
+import dev.grapevine.protocol.frame.DisseminationFrame.UnknownStream;
 import dev.grapevine.protocol.frame.EpidemicFrame.Answer;
 import dev.grapevine.protocol.frame.EpidemicFrame.Name;
 import dev.grapevine.protocol.frame.EpidemicFrame.Offer;
@@ -271,6 +272,7 @@ class GoldenFramesTest {
                         new StreamState(A, "chat", 1, 100, 130),
                         new StreamState(B, "Bücher", 9, 9, 8, 2, new PathMetrics(4, 70_000)))),
                 new StreamQuery(B, "chat"),
+                new UnknownStream(B, "chat"),
                 new Pull(A, "chat", 129, 16_384),
                 new Unavailable(A, "chat", 1, Long.MAX_VALUE),
                 new Graft(A),

@@ -90,6 +90,7 @@ final class RandomFrames {
                 this::publications,
                 () -> new DisseminationFrame.StreamDigest(listOf(this::streamState), 1 + random.nextInt(60_000)),
                 () -> new DisseminationFrame.StreamQuery(origin(), name()),
+                () -> new DisseminationFrame.UnknownStream(origin(), name()),
                 () -> new DisseminationFrame.Pull(origin(), name(), number(), number()),
                 () -> new DisseminationFrame.Unavailable(origin(), name(), number(), number()),
                 () -> new DisseminationFrame.Graft(origin()),

@@ -148,12 +148,26 @@ public sealed interface DisseminationFrame extends Frame {
     }
 
     /**
-     * Requests the receiver's position in a stream, which is answered by a {@link StreamDigest}.
+     * Requests the receiver's position in a stream, which is answered by a {@link StreamDigest} or an {@link
+     * UnknownStream}.
      *
      * @param origin the publisher
      * @param topic the {@linkplain StreamName stream name}
      */
     record StreamQuery(Origin origin, String topic) implements DisseminationFrame {
+        @Override
+        public int size() {
+            return 48 + SizeBounds.text(topic);
+        }
+    }
+
+    /**
+     * Answers a {@link StreamQuery} for a stream of which the sender has nothing. A digest would state a start.
+     *
+     * @param origin the publisher
+     * @param topic the {@linkplain StreamName stream name}
+     */
+    record UnknownStream(Origin origin, String topic) implements DisseminationFrame {
         @Override
         public int size() {
             return 48 + SizeBounds.text(topic);

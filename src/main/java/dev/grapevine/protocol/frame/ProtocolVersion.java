@@ -19,6 +19,9 @@ public final class ProtocolVersion {
     /** The first version that forwards {@link OverlayFrame.Vacancy} walks. */
     public static final int VACANCIES = 8;
 
+    /** The first version that reads {@link DisseminationFrame.UnknownStream}. */
+    public static final int UNKNOWN_STREAMS = 8;
+
     /** The first release that speaks {@link #OLDEST}, through which earlier ones must be upgraded. */
     public static final String OLDEST_RELEASE = "0.5.0";
 

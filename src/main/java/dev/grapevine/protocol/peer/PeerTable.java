@@ -31,6 +31,7 @@ public final class PeerTable implements PeerView {
 
     private static final class Row {
         private Member member;
+        private int version;
         private boolean isLinked;
         private boolean isRelayed;
         private boolean isClosing;
@@ -105,6 +106,10 @@ public final class PeerTable implements PeerView {
         return row != null && row.isRefused;
     }
 
+    public void setVersion(Origin peer, int version) {
+        update(peer, row -> row.version = version);
+    }
+
     public void setHealth(Origin peer, LinkState health) {
         update(peer, row -> row.health = health);
     }
@@ -144,6 +149,12 @@ public final class PeerTable implements PeerView {
     public boolean isLinked(Origin peer) {
         Row row = rows.get(peer);
         return row != null && row.isLinked;
+    }
+
+    @Override
+    public boolean speaks(Origin peer, int version) {
+        Row row = rows.get(peer);
+        return row != null && row.version >= version;
     }
 
     @Override

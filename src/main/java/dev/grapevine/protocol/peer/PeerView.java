@@ -11,6 +11,9 @@ public interface PeerView extends MemberView {
     /** Returns whether a peer has a connection of its own, which may be stalled. */
     boolean isLinked(Origin peer);
 
+    /** Returns whether a peer's link has at least this protocol version. */
+    boolean speaks(Origin peer, int version);
+
     /** Returns whether a peer's traffic goes through a relay. */
     boolean isRelayed(Origin peer);
 

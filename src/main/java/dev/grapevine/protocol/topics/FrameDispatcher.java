@@ -19,6 +19,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamClock;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
+import dev.grapevine.protocol.frame.DisseminationFrame.UnknownStream;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.topics.inbound.InboundStream;
@@ -82,6 +83,8 @@ public final class FrameDispatcher {
             local.history(from, query, now.nanos(), out);
         } else if (frame instanceof History history) {
             replays.history(from, history, now.nanos(), out);
+        } else if (frame instanceof UnknownStream answer) {
+            replays.unknown(from, answer);
         } else {
             dispatch(from, frame, now.nanos(), ordered.apply(now, out));
         }

@@ -6,6 +6,9 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
+import dev.grapevine.protocol.frame.DisseminationFrame.UnknownStream;
+import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.RejectReason;
@@ -122,6 +125,8 @@ final class RequestHandler {
         } else if (stream != null && stream.isOpen() && neighbour != null) { // else another neighbour may know
             StreamState state = stream.state(neighbour.start(stream));
             out.add(new Effect.Send(from, stream.lane(), new StreamDigest(List.of(state))));
+        } else if (stream == null && topology.cluster().peers().speaks(from, ProtocolVersion.UNKNOWN_STREAMS)) {
+            out.add(new Effect.Send(from, Lane.CONTROL, new UnknownStream(query.origin(), query.topic())));
         }
     }
 

@@ -423,6 +423,12 @@ final class ReplayCursor {
         }
     }
 
+    void unknownTo(Neighbour neighbour) {
+        if (seek != null) {
+            seek.answered(neighbour);
+        }
+    }
+
     void linkDown(Neighbour neighbour) {
         if (seek != null) {
             seek.linkDown(neighbour);

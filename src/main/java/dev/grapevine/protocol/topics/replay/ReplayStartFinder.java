@@ -96,10 +96,14 @@ final class ReplayStartFinder {
         return isWaiting() && toAsk.isEmpty() && due - now <= 0;
     }
 
+    void answered(Neighbour by) {
+        settled(by.slot());
+        isAnswered = true;
+    }
+
     void answered(Neighbour by, StreamState state) {
         if (state.last() >= last) {
-            settled(by.slot());
-            isAnswered = true;
+            answered(by);
         } // else the neighbour is behind, or this is a late response to another query
         if (state.retained() <= state.last()) {
             oldest = Math.min(oldest, state.retained());

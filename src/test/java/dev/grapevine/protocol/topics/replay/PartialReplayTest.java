@@ -17,9 +17,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
+import dev.grapevine.protocol.frame.DisseminationFrame.UnknownStream;
 import dev.grapevine.protocol.frame.PathMetrics;
+import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.topics.Fixture;
 import java.time.Duration;
@@ -87,6 +90,27 @@ class PartialReplayTest {
         assertThat(node.after(Duration.ofMillis(1000))).contains(WAITS).doesNotContain(query(CLE));
 
         assertThat(node.room(SUB, 9)).containsExactly(replayed(ANN, 5, 6), CAUGHT_UP);
+    }
+
+    @Test
+    void aReplayDoesNotWaitForNeighboursThatDoNotKnowTheStream() {
+        Fixture node = beyondAMesh();
+        node.replay(SUB);
+
+        assertThat(node.receive(CLE, new UnknownStream(ANN, NEWS))).isEmpty();
+        assertThat(node.receive(BEN, new UnknownStream(ANN, NEWS))).contains(WAITS);
+        assertThat(node.room(SUB, 9)).containsExactly(replayed(ANN, 5, 6), CAUGHT_UP);
+    }
+
+    @Test
+    void aQueryForAnUnknownStreamIsAnsweredIfTheNeighbourCanReadTheAnswer() {
+        Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
+        node.setVersion(BEN, ProtocolVersion.CURRENT);
+        node.setVersion(CLE, ProtocolVersion.UNKNOWN_STREAMS - 1);
+
+        assertThat(node.receive(BEN, new StreamQuery(ANN, NEWS)))
+                .containsExactly(Fixture.control(BEN, new UnknownStream(ANN, NEWS)));
+        assertThat(node.receive(CLE, new StreamQuery(ANN, NEWS))).isEmpty();
     }
 
     @Test
