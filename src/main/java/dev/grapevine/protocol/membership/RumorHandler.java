@@ -79,6 +79,7 @@ final class RumorHandler {
             reportIfOutlived(subject, step);
             dead(dead, from, step);
         } else if (claim instanceof MemberRumor.Left left) {
+            reportIfOutlived(subject, step);
             left(left, from, step);
         }
     }

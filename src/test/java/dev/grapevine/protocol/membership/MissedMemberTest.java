@@ -95,6 +95,15 @@ class MissedMemberTest {
                 .containsExactly(new Effect.MemberMissed(older.origin()));
     }
 
+    @Test
+    void aLeaveBeyondAPartitionIsReportedAlthoughItsRumorPrecededTheFirstMeeting() {
+        assertThat(script.gossip(witness, left(older, 0))).isEmpty();
+        script.core.metLate(absent.origin(), script.now().nanos(), script.now(), effect -> {});
+
+        assertThat(script.gossip(absent, left(older, 0), left(older, 0)))
+                .containsExactly(new Effect.MemberMissed(older.origin()));
+    }
+
     private void endMembersDuringASuspicion() {
         script.gossip(witness, suspect(absent, 0, witness, Evidence.SILENCE));
         script.gossip(witness, alive(older, 0), alive(younger, 0));
