@@ -337,7 +337,7 @@ final class SuspicionTracker {
             return;
         }
         MemberRumor.Dead verdict = record.verdict();
-        if (verdict != null && !isDirectlyReachable(record) && suspicion.mayEnd(step.now())) {
+        if (verdict != null && !isDirectlyReachable(record) && mayBelieve(verdict, suspicion, step.now())) {
             believe(record, verdict, step);
             return;
         }
@@ -357,6 +357,12 @@ final class SuspicionTracker {
                 && suspicion.isProbeDue(step.now(), settings.probeInterval().toNanos())) {
             prober.probeSoon(record.origin, step.now());
         }
+    }
+
+    /** A verdict from across a partition says nothing about this side, so one late ack must not confirm it. */
+    private boolean mayBelieve(MemberRumor.Dead verdict, Suspicion suspicion, long now) {
+        return suspicion.mayEnd(now)
+                && (suspicion.hasLasted(minTimeout(), now) || !isAcrossPartition(verdict.accuser(), now));
     }
 
     private void believe(MemberRecord record, MemberRumor.Dead verdict, Step step) {

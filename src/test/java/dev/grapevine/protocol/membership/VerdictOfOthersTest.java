@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.membership;
 
 import static dev.grapevine.protocol.membership.SwimCoreTest.frames;
+import static dev.grapevine.protocol.membership.SwimScript.alive;
 import static dev.grapevine.protocol.membership.SwimScript.changed;
 import static dev.grapevine.protocol.membership.SwimScript.dead;
 import static dev.grapevine.protocol.membership.SwimScript.linkedTo;
@@ -72,6 +73,20 @@ class VerdictOfOthersTest {
             assertThat(frames(late, peer, MembershipFrame.PingRequest.class)).isEmpty();
         }
         assertThat(script.core.healthScore()).isZero();
+    }
+
+    @Test
+    void aVerdictFromAcrossAPartitionLeavesASlowMemberTheSuspicionTimeout() {
+        Member slow = peers[1];
+        Member returned = SwimScript.member(20);
+        SwimScript script = linkedTo(peers);
+        script.gossip(peers[0], alive(returned, 0), dead(returned, 0, peers[0]), alive(returned, 1));
+
+        script.gossip(peers[0], dead(slow, 0, returned));
+
+        script.run(2_000, allButThree());
+        assertThat(script.core.present()).containsKey(slow.origin());
+        assertThat(script.run(4_000, allButThree())).contains(changed(slow, MemberStatus.DEAD));
     }
 
     @Test
