@@ -34,6 +34,7 @@ class FailingDiskTest extends StoredNodes {
         Grapevine node = start(inMemory().storage(disk, SyncPolicy.ALWAYS));
         Grapevine peer = start(inMemory(node));
         put(node, "before");
+        awaitKeys(Set.of("before"), peer); // a peer that links later may receive this write after the next
         String log = files("a").get(0).toString();
         disk.fail(operation, "", reason);
 
