@@ -82,6 +82,9 @@ final class BucketCore {
     private final List<HeldReply> heldReplies = new ArrayList<>();
     private final Queue<Command> waiting = new PriorityQueue<>((a, b) -> Long.signum(a.deadline - b.deadline));
 
+    /** The former peers that may still answer commands. Their timeout leaves time to ask the new owner. */
+    private final List<BucketPeer> departed = new ArrayList<>();
+
     private List<Member> responders = List.of();
     private List<Member> members = List.of();
 
@@ -130,6 +133,7 @@ final class BucketCore {
             peer.onLeave();
             exclude(peer, exchange -> exchange.isLost || exchange.kind() != Kind.RUN); // it may still answer those
         }
+        departed.addAll(gone);
     }
 
     private @Nullable BucketPeer peerOf(Member member) {
@@ -379,11 +383,9 @@ final class BucketCore {
     void tick() {
         timer.onTick();
         replicator.continueScan();
-        for (BucketPeer peer : peers.values()) {
-            if (!peer.openRequests(exchange -> timer.isDue(exchange.timeoutAt)).isEmpty()) {
-                exclude(peer, any -> true);
-            }
-        }
+        peers.values().forEach(this::excludeIfOverdue);
+        departed.forEach(this::excludeIfOverdue);
+        departed.removeIf(peer -> peer.countOpen(Kind.RUN) == 0);
         while (!waiting.isEmpty() && timer.isDue(waiting.element().deadline)) {
             Command command = waiting.remove();
             if (command.isPending()) {
@@ -391,7 +393,14 @@ final class BucketCore {
             }
         }
         peers.values().forEach(sender::onTick);
+        departed.forEach(sender::onTick);
         needsFlush = true;
+    }
+
+    private void excludeIfOverdue(BucketPeer peer) {
+        if (!peer.openRequests(exchange -> timer.isDue(exchange.timeoutAt)).isEmpty()) {
+            exclude(peer, any -> true);
+        }
     }
 
     /** Ends a step, with the requests and replies that are due. */

@@ -39,6 +39,7 @@ class BucketCoreTest implements BucketCore.Effects {
     private final List<Exchange> sent = new ArrayList<>();
     private final List<Exchange> cancelled = new ArrayList<>();
     private List<Member> responders = members;
+    private List<Member> present = members;
     private int ended;
     private long now;
 
@@ -57,7 +58,7 @@ class BucketCoreTest implements BucketCore.Effects {
     }
 
     private void step(Runnable input) {
-        core.advance(responders, members, now);
+        core.advance(responders, present, now);
         input.run();
         core.flush();
     }
@@ -203,6 +204,22 @@ class BucketCoreTest implements BucketCore.Effects {
 
         assertThat(ended).isZero();
         assertThat(sent).containsExactly(run);
+    }
+
+    @Test
+    void aRequestToAMemberThatIsGoneStillTimesOutBeforeTheDeadline() {
+        sync();
+        take(foreign, 1, 1);
+        Exchange run = expect(RUN, 1);
+
+        responders = members.subList(0, 1);
+        present = responders;
+        pass(749);
+        assertThat(ended).as("a member that has left may still answer").isZero();
+        pass(1);
+
+        assertThat(cancelled).containsExactly(run);
+        assertThat(ended).isEqualTo(1);
     }
 
     @Test
