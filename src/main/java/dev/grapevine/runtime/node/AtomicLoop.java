@@ -45,9 +45,6 @@ final class AtomicLoop {
 
     private static final int MIN_CALL_WEIGHT = 1024;
 
-    /** A disk that hangs only slows the calls down. */
-    private static final Duration LOG_WAIT = Duration.ofMillis(200);
-
     /** As long as stored jobs wait. */
     private static final Duration STALE_WAIT = Duration.ofMinutes(1);
 
@@ -179,8 +176,7 @@ final class AtomicLoop {
         if (effects.stream().anyMatch(AtomicEffect.Exchange.class::isInstance)) {
             // The log is awaited so that a kill loses nothing. Under the policy ALWAYS, the confirmation awaits the
             // disk.
-            Mono<Void> logged =
-                    node.storage().written(LOG_WAIT, bound.scheduler()).onErrorComplete();
+            Mono<Void> logged = node.storage().logged(bound.scheduler());
             node.views()
                     .confirmations()
                     .await(store, rule, AtomicCore.TIMEOUT, What.WRITTEN_THEN_READ)

@@ -80,6 +80,12 @@ final class NodeLoop {
         node.views().stores().setEntriesSource(core.stores()::entries);
         node.views().stores().setCatalogSource(core.stores()::held, core.stores()::forEachChangedStore);
         node.storage().connect(eventLoop, node.commands(), core);
+        if (node.config().disk() != null && !node.storage().requiresSync()) {
+            // In a later task, because a step reports its confirmations before it passes its changes to the log.
+            node.views()
+                    .confirmations()
+                    .setLogWait(node.storage().logged(eventLoop).subscribeOn(eventLoop));
+        }
     }
 
     /** Runs the node until the subscription is cancelled or a step fails. Allows one subscriber. */

@@ -32,6 +32,9 @@ import reactor.core.scheduler.Scheduler;
 /** The lifecycle of a node's storage: it is loaded during the bind, written until the stop, and then released. */
 public final class NodeStorage implements WriteBarrier {
 
+    /** A disk that hangs only slows the calls down. */
+    private static final Duration LOG_WAIT = Duration.ofMillis(200);
+
     private record Loaded(StateDirectory directory, StorageThreads threads, StorageLog log) {}
 
     private final @Nullable Disk disk;
@@ -181,6 +184,11 @@ public final class NodeStorage implements WriteBarrier {
                                                 + timeout.toSeconds() + " s",
                                         null)),
                                 eventLoop);
+    }
+
+    /** Like {@link #written}, but gives up on a slow or failed disk without an error. */
+    public Mono<Void> logged(Scheduler eventLoop) {
+        return written(LOG_WAIT, eventLoop).onErrorComplete();
     }
 
     @Override

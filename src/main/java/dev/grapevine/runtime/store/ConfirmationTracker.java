@@ -33,7 +33,7 @@ public final class ConfirmationTracker {
     public static final String TOO_MANY_LINKS = "That needs links to more members than maxConnections"
             + " (grapevine.links.max-connections) allows. Raise it above the cluster's size on all members";
 
-    private record Call(MonoSink<Void> sink, String store, Replicas replicas, What condition, Runnable onLease) {}
+    private record Call(MonoSink<Effect.Confirmed> sink, String store, Replicas replicas, What condition) {}
 
     private final CommandQueue commands;
     private final Supplier<List<Member>> members;
@@ -41,6 +41,7 @@ public final class ConfirmationTracker {
     /** Concurrent, because cancellation can come from any thread. */
     private final Map<Long, Call> calls = new ConcurrentHashMap<>();
 
+    private Mono<Void> logged = Mono.empty();
     private long lastId;
     private boolean closed;
 
@@ -57,6 +58,11 @@ public final class ConfirmationTracker {
         this.quorum = quorum;
     }
 
+    /** Sets the wait after which this member's writes survive a kill. */
+    public void setLogWait(Mono<Void> logged) {
+        this.logged = logged;
+    }
+
     /**
      * Returns a call that waits until enough members meet a condition. It must be subscribed to on the event loop.
      *
@@ -68,12 +74,15 @@ public final class ConfirmationTracker {
      */
     public Mono<Void> await(String store, Replicas replicas, Duration timeout, What condition) {
         check(replicas, timeout);
-        return await(store, replicas, timeout, condition, request -> request);
+        return await(store, replicas, timeout, condition, request -> request).then();
     }
 
     /** Like {@link #await}, for a renewal of the read lease. {@code onLease} runs if all members have granted it. */
     Mono<Void> renew(String store, int minMembers, Duration timeout, Runnable onLease) {
-        return await(store, Replicas.to(minMembers), timeout, What.LATEST, request -> request, onLease);
+        return await(store, Replicas.to(minMembers), timeout, What.LATEST, request -> request)
+                .filter(result -> result.verdict() == Effect.Confirmed.Verdict.LEASED)
+                .doOnNext(leased -> onLease.run())
+                .then();
     }
 
     /**
@@ -81,15 +90,17 @@ public final class ConfirmationTracker {
      */
     public Mono<Void> await(String store, IntUnaryOperator members, Duration timeout, What condition) {
         return await(
-                store,
-                Replicas.all(),
-                timeout,
-                condition,
-                all -> new Input.Confirm(all.id(), store, members, false, false, condition, all.limit()));
+                        store,
+                        Replicas.all(),
+                        timeout,
+                        condition,
+                        all -> new Input.Confirm(all.id(), store, members, false, false, condition, all.limit()))
+                .then();
     }
 
     /**
      * Prepares a confirmed write, which catches up with other members, writes, and waits until they have the write.
+     * A member that is a majority by itself waits for its log instead, which holds the only copy after a kill.
      *
      * @param store the store's name
      * @param replicas how many members are required
@@ -101,11 +112,12 @@ public final class ConfirmationTracker {
             String store, Replicas replicas, Duration timeout, Input.Update.Decision decision) {
         check(replicas, timeout);
         return write -> await(
-                store,
-                replicas,
-                timeout,
-                What.WRITTEN,
-                request -> new Input.ConfirmedWrite(write.key(), new Input.Update(store, decision), request));
+                        store,
+                        replicas,
+                        timeout,
+                        What.WRITTEN,
+                        request -> new Input.ConfirmedWrite(write.key(), new Input.Update(store, decision), request))
+                .flatMap(result -> replicas.needsExpected() && result.by().isEmpty() ? logged : Mono.empty());
     }
 
     private void check(Replicas replicas, Duration timeout) {
@@ -118,21 +130,11 @@ public final class ConfirmationTracker {
         }
     }
 
-    private Mono<Void> await(
+    private Mono<Effect.Confirmed> await(
             String store, Replicas replicas, Duration timeout, What condition, Function<Input.Confirm, Input> input) {
-        return await(store, replicas, timeout, condition, input, () -> {});
-    }
-
-    private Mono<Void> await(
-            String store,
-            Replicas replicas,
-            Duration timeout,
-            What condition,
-            Function<Input.Confirm, Input> input,
-            Runnable onLease) {
         return Mono.create(sink -> {
             long id = ++lastId;
-            calls.put(id, new Call(sink, TypedValue.name(store), replicas, condition, onLease));
+            calls.put(id, new Call(sink, TypedValue.name(store), replicas, condition));
             sink.onDispose(() -> calls.remove(id));
             Input.Confirm request = new Input.Confirm(
                     id,
@@ -154,11 +156,8 @@ public final class ConfirmationTracker {
         if (call == null) {
             return; // cancelled
         }
-        if (result.verdict() == Effect.Confirmed.Verdict.LEASED) {
-            call.onLease.run();
-            call.sink.success();
-        } else if (result.verdict() == Effect.Confirmed.Verdict.DONE) {
-            call.sink.success();
+        if (result.verdict() == Effect.Confirmed.Verdict.LEASED || result.verdict() == Effect.Confirmed.Verdict.DONE) {
+            call.sink.success(result);
         } else {
             call.sink.error(notConfirmed(call, result));
         }
