@@ -157,28 +157,33 @@ final class FaultInjector {
 
     private Mono<?> impair(int host, Fault fault) {
         long duration = fault.kind() == Fault.Kind.FORGET_CONNECTIONS ? 0 : fault.duration();
-        timeline.add(fault.kind(), duration, host);
         Mono<Long> end = delay(duration);
+        if (fault.kind() == Fault.Kind.PAUSE) {
+            return pause(host, duration).then(end);
+        }
+        timeline.add(fault.kind(), duration, host);
         switch (fault.kind()) {
             case FULL_DISK -> {
                 cluster.disk(host).capacity(0);
                 return end.doOnNext(over -> cluster.disk(host).capacity(Long.MAX_VALUE));
-            }
-            case PAUSE -> {
-                return current(host)
-                        .filter(instance -> instance.pausedUntil < timeline.now())
-                        .doOnNext(instance -> {
-                            instance.pausedUntil = timeline.now() + duration;
-                            instance.pauses.put(timeline.now(), instance.pausedUntil);
-                            cluster.stall(host, Duration.ofMillis(duration));
-                        })
-                        .then(end);
             }
             case THIN_LINK -> cluster.faults().thinLink(host, 250_000);
             case LOSSY_LINK -> cluster.faults().lossyLink(host, 0.2);
             default -> cluster.faults().forgetConnections(host);
         }
         return end.doOnNext(over -> cluster.faults().healLink(host));
+    }
+
+    /** Records only a pause that takes place, since the waivers follow from the timeline. */
+    private Mono<?> pause(int host, long duration) {
+        return current(host)
+                .filter(instance -> instance.pausedUntil < timeline.now())
+                .doOnNext(instance -> {
+                    timeline.add(Fault.Kind.PAUSE, duration, host);
+                    instance.pausedUntil = timeline.now() + duration;
+                    instance.pauses.put(timeline.now(), instance.pausedUntil);
+                    cluster.stall(host, Duration.ofMillis(duration));
+                });
     }
 
     /** Completes when the host's instance is ready or has exited. */
