@@ -20,8 +20,8 @@ public interface Lease {
      * claim in the same millisecond. A resource should therefore store the holder's member id with the highest token.
      * It accepts a higher token, or the same token from the same holder.
      *
-     * <p>After a full restart without storage, tokens rise only if the members' clocks differ by less than the length
-     * of the outage.
+     * <p>After a full restart without storage, or under {@code all()} without the last holder's storage, tokens rise
+     * only if the members' clocks differ by less than the length of the outage.
      *
      * @return a positive number; tokens are not consecutive
      */
