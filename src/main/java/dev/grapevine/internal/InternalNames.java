@@ -13,6 +13,9 @@ public final class InternalNames {
     /** The prefix of the internal topics. Applications may have topics with the shorter prefix, and patterns for them. */
     public static final String CACHE_PREFIX = "grapevine.cache.";
 
+    /** Carries users' STOMP messages. No pattern matches its prefix in any release, so no wildcard receives them. */
+    public static final String STOMP_TOPIC = CACHE_PREFIX + "spring.stomp";
+
     private static final String PREFIX = "grapevine.";
 
     private static final List<String> OF_VERTX = List.of("vertx.updates", "vertx.nodes", "vertx.consumers");
@@ -41,6 +44,11 @@ public final class InternalNames {
     /** Returns whether a topic belongs to the library. */
     public static boolean isInternalTopic(String topic) {
         return topic.startsWith(CACHE_PREFIX);
+    }
+
+    /** Returns whether a topic carries the evictions of a shared cache. */
+    public static boolean isEvictionTopic(String topic) {
+        return isInternalTopic(topic) && !topic.equals(STOMP_TOPIC);
     }
 
     /** Returns whether a topic's messages have a format of the library's, so that no pattern may match it. */

@@ -2,6 +2,8 @@ package dev.grapevine.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.cache.SharedCache;
+import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.topic.Delivery;
@@ -11,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -63,6 +66,25 @@ class ZonesTest {
             cluster.advance(Duration.ofSeconds(10));
             assertAllGiven(List.of(given.get(0), given.get(2), given.get(3), given.get(5), given.get(7)), MESSAGES);
         });
+    }
+
+    @Test
+    void anEvictionReachesTheHealthyMembersOfAZoneWhoseRelayIsPaused() {
+        for (int paused : List.of(1, 4, 7)) {
+            SimulatedCluster cluster = start(1, "a", "b", "c");
+            Set<Integer> evicted = new TreeSet<>();
+            List<SharedCache<String>> caches = IntStream.range(0, MEMBERS)
+                    .mapToObj(i -> new SharedCaches(cluster.node(i), cluster.scheduler(i))
+                            .registerTracked("prices", Codecs.utf8(), key -> evicted.add(i), () -> {}))
+                    .toList();
+            cluster.advance(Duration.ofSeconds(2));
+
+            cluster.stall(paused, Duration.ofSeconds(1));
+            caches.get(0).evict("tea");
+            cluster.await(caches.get(0).awaitPeers(Duration.ofMillis(250)), Duration.ofSeconds(1));
+
+            assertThat(evicted).as("beside member %d", paused).hasSize(MEMBERS - 1);
+        }
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.springframework.messaging.simp.SimpMessageHeaderAccessor.ORIGI
 import dev.grapevine.Grapevine;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.internal.InternalNames;
 import dev.grapevine.spring.stomp.StompCounts.Outcome;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
@@ -33,8 +34,7 @@ record BrokerBridge(
         StompSender sender,
         StompCounts counts) {
 
-    /** No pattern matches this prefix in any release, so an application's wildcard never receives users' messages. */
-    static final String TOPIC = "grapevine.cache.spring.stomp";
+    static final String TOPIC = InternalNames.STOMP_TOPIC;
 
     /**
      * Subscribes to the broker's channels, and returns a {@code Mono} that starts the bridge. It never unsubscribes,

@@ -2,6 +2,7 @@ package dev.grapevine.protocol.topics.outbound;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
+import dev.grapevine.internal.InternalNames;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame;
@@ -309,7 +310,11 @@ public final class LocalStreams {
             tree.push(stream, run, -1, out);
             return;
         }
-        boolean isRelayed = zones.isUsed() && !stream.isCritical() && run instanceof Publications;
+        // A slow relay would hold an eviction beyond its writer's wait, and healthy members would serve stale values.
+        boolean isRelayed = zones.isUsed()
+                && !stream.isCritical()
+                && run instanceof Publications
+                && !InternalNames.isEvictionTopic(stream.topic());
         if (isRelayed) {
             zones.send(
                     (Publications) run,
