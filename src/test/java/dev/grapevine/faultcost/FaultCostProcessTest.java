@@ -16,14 +16,11 @@ class FaultCostProcessTest {
 
     private static final boolean IS_FULL = TestScale.size(0, 1) == 1;
 
-    /** Partial-view mode takes longer than all other clusters together, so the second tier has only the faults of zones there. */
+    /** The large clusters take minutes, so only the third tier measures them. */
     @Test
     void noFaultCostsMoreThanOnARelease() throws Exception {
         List<Scenario> scenarios = Scenario.all().stream()
-                .filter(scenario -> IS_FULL
-                        || scenario.topology() != Topology.PARTIAL_VIEW
-                        || scenario.fault().reach == Fault.Reach.BLIP
-                        || scenario.fault() == Fault.NO_ROUTE)
+                .filter(scenario -> IS_FULL || scenario.topology().members <= 3)
                 .toList();
         CostTable recorded = CostTable.read();
 
