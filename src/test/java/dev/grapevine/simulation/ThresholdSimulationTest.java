@@ -84,6 +84,29 @@ class ThresholdSimulationTest {
         });
     }
 
+    /** The others do not count the leaver, so they are in a full mesh, where nobody forwards its messages. */
+    @ParameterizedTest
+    @CsvSource({"5, 200", "6, 11000"})
+    void aMemberThatHasLeftReachesAFullMeshOfTheLargestSize(int before, long millis) {
+        Seeds.run(NAME, 10, seed -> {
+            SimulatedCluster cluster = settled(builder(seed, before, 4, 4).seedMembers(2));
+            cluster.await(cluster.node(4).leave(), ofMinutes(1)); // no seed, so a joiner does not dial it
+            cluster.grow(6);
+            cluster.advance(ofMillis(millis));
+            List<Integer> reached = new ArrayList<>();
+            List<Integer> remaining = List.of(0, 1, 2, 3, 5);
+            remaining.forEach(member -> cluster.node(member)
+                    .topic("t", Codecs.utf8())
+                    .messages()
+                    .subscribe(message -> reached.add(member)));
+
+            cluster.await(cluster.node(4).topic("t", Codecs.utf8()).publish("last"), ofSeconds(1));
+            cluster.advance(ofMillis(100));
+
+            assertThat(reached).containsExactlyInAnyOrderElementsOf(remaining);
+        });
+    }
+
     @Test
     @Tag("full")
     void twoMembersThatReturnFromAPartitionFindNeighboursAmongFullViews() {
@@ -170,15 +193,22 @@ class ThresholdSimulationTest {
     }
 
     private static SimulatedCluster settled(long seed, int members, int maxPeers, int neighbours) {
-        SimulatedCluster cluster = SimulatedCluster.builder()
+        return settled(builder(seed, members, maxPeers, neighbours));
+    }
+
+    private static SimulatedClusterBuilder builder(long seed, int members, int maxPeers, int neighbours) {
+        return SimulatedCluster.builder()
                 .members(members)
                 .seed(seed)
                 .encoding(seed % 4 == 0)
                 .latency(ofMillis(1), ofMillis(5))
                 .settings(NodeSettings.defaults().withOverlay(overlay -> overlay.withMaxPeers(maxPeers)
                         .withViews(views -> views.withViews(neighbours, 24))))
-                .replay(Seeds.replay(NAME, seed))
-                .start();
+                .replay(Seeds.replay(NAME, seed));
+    }
+
+    private static SimulatedCluster settled(SimulatedClusterBuilder builder) {
+        SimulatedCluster cluster = builder.start();
         cluster.awaitMembership(ofMinutes(1));
         cluster.advance(ofSeconds(15));
         return cluster;

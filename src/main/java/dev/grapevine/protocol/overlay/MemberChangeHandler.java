@@ -82,8 +82,13 @@ final class MemberChangeHandler {
         }
     }
 
+    /** Returns how many peers each remaining member has, so that one that has left chooses the same mode as they do. */
+    private int peers() {
+        return present.size() - (view.hasLeft() ? 1 : 0);
+    }
+
     boolean isFewEnoughForMesh() {
-        return present.size() <= maxPeers - maxPeers / 8;
+        return peers() <= maxPeers - maxPeers / 8;
     }
 
     /** Returns whether a joiner could not tell from the size of the cluster that it is in partial-view mode. */
@@ -124,7 +129,7 @@ final class MemberChangeHandler {
             forget(before);
         }
         DialTarget target = targets.get(member.address());
-        if (!view.isActive() && present.size() <= maxPeers) {
+        if (!view.isActive() && peers() <= maxPeers) {
             found(member, now);
         } else if (target != null) {
             target.member = member.origin();
@@ -158,7 +163,7 @@ final class MemberChangeHandler {
     /** Ends a batch of membership changes, and switches the mode if the cluster size requires it. */
     void settle(long now, Effects out) {
         view.settle(now, out);
-        boolean mustLeaveMesh = !view.isActive() && (present.size() > maxPeers || mustFollowPeers(now));
+        boolean mustLeaveMesh = !view.isActive() && (peers() > maxPeers || mustFollowPeers(now));
         if (mustLeaveMesh) {
             isFollowing = isFewEnoughForMesh();
             meshAt = isFollowing ? now + FORWARDING_NANOS : null;
