@@ -34,6 +34,9 @@ public final class InternalNames {
             "vertx.nodes",
             "vertx.consumers");
 
+    private static final List<String> LEASE_STORES =
+            List.of("grapevine.leases", "grapevine.once", "grapevine.schedules");
+
     private InternalNames() {}
 
     /** Returns whether a store or a service belongs to the library. */
@@ -59,5 +62,10 @@ public final class InternalNames {
     /** Returns whether the cluster depends on an internal store, which is then not listed, dropped or refused a write. */
     public static boolean isSystemStore(String store) {
         return SYSTEM_STORES.contains(store);
+    }
+
+    /** Returns whether a store holds leases, or the records that are written under them. */
+    public static boolean isLeaseStore(String store) {
+        return LEASE_STORES.contains(store);
     }
 }

@@ -3,6 +3,7 @@ package dev.grapevine.protocol.stores.quorum;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.internal.InternalNames;
 import dev.grapevine.internal.Invariants;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
@@ -221,19 +222,28 @@ public final class ConfirmationCoordinator {
         }
     }
 
-    /** Answers a peer's query with the store's context. */
+    /**
+     * Answers a peer's query with the store's context. If the disk has failed, a query about leases is answered from
+     * memory and without a vote, so that leases under {@code all()} continue on the other members. Leavers count each
+     * other's answers as votes, so they wait for the disk.
+     */
     public void answer(Origin from, AppliedQuery query, Time now, Effects out) {
+        long position = stores.confirmablePosition(query.store());
+        boolean isConfirmable = stores.journal().isConfirmable(position);
+        boolean isFromMemory = !isConfirmable
+                && !stores.journal().isWorking()
+                && !tracker.hasLeft()
+                && InternalNames.isLeaseStore(TypedValue.name(query.store()));
         Applied answer = new Applied(
                 query.store(),
                 query.number(),
                 stores.context(query.store()),
-                !tracker.votesFor(query.census()),
+                isFromMemory || !tracker.votesFor(query.census()),
                 tracker.isSlotVacant(from),
                 !stores.isWritten(TypedValue.twin(query.store())),
                 leases.grant(from, query, now));
         Effect.Send send = new Effect.Send(from, Lane.DATA, answer);
-        long position = stores.confirmablePosition(query.store());
-        if (stores.journal().isConfirmable(position)) {
+        if (isConfirmable || isFromMemory) {
             out.add(send);
         } else if (held.size() < MAX_HELD_ANSWERS) {
             held.add(new HeldAnswer(position, send));

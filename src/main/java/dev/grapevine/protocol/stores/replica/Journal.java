@@ -15,6 +15,7 @@ public final class Journal {
     private List<JournalEntry> entries = new ArrayList<>();
     private boolean enabled;
     private boolean confirmsOnDisk;
+    private boolean isWorking;
     private long position;
     private long synced;
 
@@ -26,6 +27,15 @@ public final class Journal {
 
     public boolean isEnabled() {
         return enabled;
+    }
+
+    public void setWorking(boolean isWorking) {
+        this.isWorking = isWorking;
+    }
+
+    /** Returns whether there is a disk that takes the entries. */
+    public boolean isWorking() {
+        return isWorking;
     }
 
     public void add(JournalEntry entry) {
