@@ -12,6 +12,7 @@ import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.request.RequestService;
 import dev.grapevine.runtime.call.PeerConfirmer;
 import dev.grapevine.topic.Delivery;
+import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
@@ -399,6 +400,9 @@ public final class SharedCache<K> {
 
     private void received(Delivery<Eviction> delivery) {
         if (!(delivery instanceof Message<Eviction> message)) {
+            if (delivery instanceof Gap<Eviction> gap && gap.isOpenEnded()) {
+                membership.maybePartitioned = true;
+            }
             missed();
             return;
         }
@@ -439,8 +443,8 @@ public final class SharedCache<K> {
 
         private final Map<MemberId, Origin> others = new HashMap<>();
 
-        /** Whether a member has died since the last one joined, which may indicate a partition. */
-        private boolean maybePartitioned;
+        /** Whether a member has died or been cut off in its shutdown since the last one joined, as in a partition. */
+        private volatile boolean maybePartitioned;
 
         private boolean joined;
 
