@@ -115,6 +115,11 @@ public final class HostedCluster implements MeasuredCluster {
         return askAll("deaths", 0).sum();
     }
 
+    /** Waits until each member has reported that many deaths. Its view may show them earlier, on another thread. */
+    void awaitDeaths(int each) {
+        await(0, "deaths-each", each);
+    }
+
     private Duration await(long since, String count, int expected) {
         return Duration.ofMillis(askAll(count, expected).max().orElseThrow() - since);
     }

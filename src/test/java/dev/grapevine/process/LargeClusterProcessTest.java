@@ -33,6 +33,7 @@ class LargeClusterProcessTest {
             assertThat(cluster.write()).isLessThan(Duration.ofSeconds(10));
             assertThat(cluster.kill()).isLessThan(Duration.ofSeconds(5));
             assertThat(cluster.freeze()).isLessThan(Duration.ofMinutes(1));
+            cluster.awaitDeaths(2);
             assertThat(cluster.deaths())
                     .as("two deaths at each remaining member")
                     .isEqualTo(2 * 98);

@@ -29,7 +29,8 @@ final class MemberHost {
     private record Count(long value, long atMillis) {}
 
     /** Each {@code Flux} replays the latest count, so that a late subscriber still learns when it was reached. */
-    private record Hosted(Grapevine node, Flux<Count> members, Flux<Count> messages, Flux<Count> entries) {}
+    private record Hosted(
+            Grapevine node, Flux<Count> members, Flux<Count> messages, Flux<Count> entries, Flux<Count> deaths) {}
 
     private final List<Hosted> hosted = new ArrayList<>();
     private final AtomicInteger deaths = new AtomicInteger();
@@ -80,6 +81,7 @@ final class MemberHost {
         return switch (command) {
             case "start" -> start(argument);
             case "deaths" -> deaths.get();
+            case "deaths-each" -> await(Hosted::deaths, argument);
             case "members" -> await(Hosted::members, argument);
             case "messages" -> await(Hosted::messages, argument);
             case "entries" -> await(Hosted::entries, argument);
@@ -98,14 +100,16 @@ final class MemberHost {
         }
         Grapevine node = builder.build();
         var map = node.map("settings", Codecs.utf8());
-        node.membership()
+        Flux<Long> seenDeaths = node.membership()
                 .filter(event -> event.type() == MembershipEvent.Type.DIED)
-                .subscribe(death -> deaths.incrementAndGet());
+                .doOnNext(death -> deaths.incrementAndGet())
+                .index((index, death) -> index + 1);
         hosted.add(new Hosted(
                 node,
                 record(node.views().map(List::size)),
                 record(node.topic("news", Codecs.utf8()).messages().index((index, message) -> index + 1)),
-                record(map.changes().map(change -> map.size()))));
+                record(map.changes().map(change -> map.size())),
+                record(seenDeaths)));
         node.start().block(TIMEOUT);
         return node.self().address().port();
     }
