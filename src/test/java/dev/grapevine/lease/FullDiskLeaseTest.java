@@ -81,7 +81,9 @@ class FullDiskLeaseTest {
     void itConfirmsNoWriteOfAMap() {
         SimulatedCluster cluster = start(SimulatedCluster.builder().members(2));
 
-        assertThat(succeeds(cluster, cluster.node(1).map("map", Codecs.utf8()).put("key", "value", Replicas.all(), ofSeconds(5))))
+        assertThat(succeeds(
+                        cluster,
+                        cluster.node(1).map("map", Codecs.utf8()).put("key", "value", Replicas.all(), ofSeconds(5))))
                 .isFalse();
     }
 }
