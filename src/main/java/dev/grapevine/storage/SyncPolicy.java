@@ -16,6 +16,9 @@ public enum SyncPolicy {
      * Loses no completed write. A write completes when it is on this member's disk, and the member confirms the writes
      * of others only when they are on its disk. Concurrent writes share one sync.
      *
+     * <p>While its disk has failed, the member confirms the others' leases, {@code once} calls and task runs under
+     * {@code all()} from memory, so that they continue.
+     *
      * <p>Readers and other members can see a write before it completes.
      */
     ALWAYS,
