@@ -31,7 +31,7 @@ import reactor.test.StepVerifier;
 class HandOverTest extends LoopbackNodes {
 
     private static final int MANY = 20_000;
-    private static final Duration SILENCE = LinkLimits.DEFAULT.silenceTimeout();
+    private static final Duration SILENCE = LinkLimits.defaults().silenceTimeout();
 
     private static ReplicatedMap<String, String> map(Grapevine node) {
         return node.map("carts", Codecs.utf8());

@@ -364,7 +364,7 @@ class NodeLifecycleTest {
     /** RSocket, except that whoever binds is told of it only once the gate is open. */
     private static final class GatedTransport implements Transport {
 
-        private final Transport real = RSocketTransport.create(LinkLimits.DEFAULT, "gated");
+        private final Transport real = RSocketTransport.create(LinkLimits.defaults(), "gated");
         private final Sinks.Empty<Void> bound = Sinks.empty();
         private final Sinks.Empty<Void> gate = Sinks.empty();
 

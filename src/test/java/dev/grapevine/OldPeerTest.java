@@ -31,7 +31,7 @@ class OldPeerTest {
     private final GrapevineBuilder current = Grapevine.builder("old-peer").bind("127.0.0.1:0");
     private final GrapevineBuilder old = Grapevine.builder("old-peer")
             .bind("127.0.0.1:0")
-            .transport(new OldTransport(RSocketTransport.create(LinkLimits.DEFAULT, "old")));
+            .transport(new OldTransport(RSocketTransport.create(LinkLimits.defaults(), "old")));
 
     @Test
     void aMemberThatRefusesAnOldPeerNamesTheReleaseToUpgradeThrough() {

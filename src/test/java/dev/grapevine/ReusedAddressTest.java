@@ -66,7 +66,7 @@ class ReusedAddressTest {
         Grapevine production = start("orders", "127.0.0.1:0", counted);
         Grapevine staging = start("orders", "127.0.0.1:0", counters());
         staging.map("config", Codecs.utf8()).put("payments", "sandbox").block(PATIENCE);
-        RSocketTransport transport = RSocketTransport.create(LinkLimits.DEFAULT, "former");
+        RSocketTransport transport = RSocketTransport.create(LinkLimits.defaults(), "former");
         Grapevine former = Grapevine.builder("orders")
                 .bind("127.0.0.1:0")
                 .seeds(production.self().address().toString())

@@ -28,7 +28,7 @@ class StoreAdministrationTest {
     private final SimulatedCluster cluster = SimulatedCluster.builder()
             .members(3)
             .storage(SyncPolicy.ALWAYS)
-            .settings(NodeSettings.DEFAULT.withAntiEntropy(maps -> maps.withMaxStores(16)))
+            .settings(NodeSettings.defaults().withAntiEntropy(maps -> maps.withMaxStores(16)))
             .start();
     private final Grapevine writer = cluster.node(0);
     private final Grapevine operator = cluster.node(1);

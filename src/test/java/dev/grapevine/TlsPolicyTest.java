@@ -289,7 +289,7 @@ class TlsPolicyTest extends SecureNodes {
         Grapevine custom = keep(Grapevine.builder("secure")
                 .bind("127.0.0.1:0")
                 .tls(orders())
-                .transport(RSocketTransport.create(LinkLimits.DEFAULT, "plain")));
+                .transport(RSocketTransport.create(LinkLimits.defaults(), "plain")));
         assertThatThrownBy(() -> custom.start().block(PATIENCE)).hasMessageContaining("custom transport has none");
     }
 

@@ -29,7 +29,7 @@ public final class JoinBenchmark {
         for (int members : arguments.numbers("members", "50,200,500")) {
             for (int spread : arguments.numbers("spreads", "0,5")) {
                 for (int seed = 1; seed <= arguments.number("seeds", 1); seed++) {
-                    run(members, spread, "in batches", NodeSettings.DEFAULT.joinQuiet(), seed);
+                    run(members, spread, "in batches", NodeSettings.defaults().joinQuiet(), seed);
                     run(members, spread, "one by one", Duration.ZERO, seed);
                 }
             }

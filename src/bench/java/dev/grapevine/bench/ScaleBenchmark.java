@@ -60,7 +60,7 @@ public final class ScaleBenchmark {
     private static void cores(int n, Duration within, int seed) throws Exception {
         CoreScale[] started = new CoreScale[1];
         phase(n, "cores: start", () -> {
-            started[0] = new CoreScale(n, within, seed, NodeSettings.DEFAULT);
+            started[0] = new CoreScale(n, within, seed, NodeSettings.defaults());
             return within;
         });
         CoreScale scale = started[0];
@@ -73,7 +73,7 @@ public final class ScaleBenchmark {
     }
 
     private static void split(int n, int seed) throws Exception {
-        CoreScale scale = new CoreScale(n, Duration.ZERO, seed, NodeSettings.DEFAULT);
+        CoreScale scale = new CoreScale(n, Duration.ZERO, seed, NodeSettings.defaults());
         phase(n, "cores: start until all agree", () -> scale.awaitAgreement(DEADLINE));
         phase(n, "split until each half agrees", () -> scale.split(DEADLINE));
         phase(n, "healed until all agree", () -> scale.merge(DEADLINE));

@@ -61,7 +61,7 @@ public final class TreeBenchmark {
         long begin = System.nanoTime();
         Distances distances =
                 Distances.valueOf(arguments.text("distances", "mixed").toUpperCase(Locale.ROOT));
-        int degree = arguments.number("degree", ViewSettings.DEFAULT.activeView());
+        int degree = arguments.number("degree", ViewSettings.defaults().activeView());
         TreeSimulation simulation = new TreeSimulation(
                 1,
                 members,

@@ -63,13 +63,7 @@ public record NodeSettings(
                 overlay.retryMax());
     }
 
-    /**
-     * The default settings.
-     *
-     * @deprecated use {@link #defaults()}
-     */
-    @Deprecated(since = "0.4.0")
-    public static final NodeSettings DEFAULT = new NodeSettings(
+    private static final NodeSettings DEFAULT = new NodeSettings(
             Duration.ofMillis(50),
             Duration.ofMillis(100),
             MembershipSettings.defaults(),

@@ -17,13 +17,7 @@ public record LaneWeights(int control, int critical, int data, int bulk) {
     /** The maximum weight. */
     public static final int MAX_WEIGHT = 64;
 
-    /**
-     * The default weights.
-     *
-     * @deprecated use {@link #defaults()}
-     */
-    @Deprecated(since = "0.4.0")
-    public static final LaneWeights DEFAULT = new LaneWeights(4, 4, 2, 1);
+    private static final LaneWeights DEFAULT = new LaneWeights(4, 4, 2, 1);
 
     /**
      * Validates the weights.

@@ -40,13 +40,7 @@ public record LinkLimits(
     /** The largest frame that RSocket can carry, in bytes: 16 MiB minus 64 bytes for its header. */
     public static final int LARGEST_FRAME_BYTES = (1 << 24) - 64;
 
-    /**
-     * The default limits.
-     *
-     * @deprecated use {@link #defaults()}
-     */
-    @Deprecated(since = "0.4.0")
-    public static final LinkLimits DEFAULT = new LinkLimits(
+    private static final LinkLimits DEFAULT = new LinkLimits(
             1 << 20,
             64 << 10,
             32,

@@ -58,7 +58,7 @@ final class LockingMember {
                 .seeds(Arrays.asList(args).subList(2, args.length))
                 .expectedMembers(3)
                 .transport(new DetourTransport(
-                        RSocketTransport.create(LinkLimits.DEFAULT, CLUSTER),
+                        RSocketTransport.create(LinkLimits.defaults(), CLUSTER),
                         detours == null ? Map.of() : MemberMain.parseDetours(detours)))
                 .build();
         node.membership().subscribe(event -> RollingMember.tell(event.type().toString(), event.member()));

@@ -61,8 +61,8 @@ final class MemberMain {
         }
         String detours = System.getProperty(DETOURS);
         if (detours != null) {
-            builder.transport(
-                    new DetourTransport(RSocketTransport.create(LinkLimits.DEFAULT, args[0]), parseDetours(detours)));
+            builder.transport(new DetourTransport(
+                    RSocketTransport.create(LinkLimits.defaults(), args[0]), parseDetours(detours)));
         }
         run(builder.build());
     }

@@ -57,7 +57,8 @@ final class UpgradedMember implements GrapevineObserver {
                 .bind(args[1])
                 .seeds(Arrays.asList(args).subList(2, args.length))
                 .storage(Path.of(System.getProperty(DIRECTORY)))
-                .transport(MeteredTransport.of(RSocketTransport.create(LinkLimits.DEFAULT, CLUSTER), member.received))
+                .transport(
+                        MeteredTransport.of(RSocketTransport.create(LinkLimits.defaults(), CLUSTER), member.received))
                 .observer(member)
                 .build();
         node.membership().subscribe(event -> RollingMember.tell(event.type().toString(), event.member()));

@@ -24,7 +24,7 @@ class FewLinksTest {
 
     private static final int MEMBERS = 400;
     private static final int ACTIVE_VIEW = 10;
-    private static final NodeSettings SMALL_MESH = NodeSettings.DEFAULT
+    private static final NodeSettings SMALL_MESH = NodeSettings.defaults()
             .withTickInterval(Duration.ofMillis(100))
             .withOverlay(overlay -> overlay.withMaxPeers(40));
     private static final Address[] SEEDS = {CoreNetwork.address(0), CoreNetwork.address(1), CoreNetwork.address(2)};
@@ -113,7 +113,7 @@ class FewLinksTest {
     void membersThatStartOneAfterAnotherWhileTheMeshGivesWayToFewLinksAgreeSoon() {
         for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             CoreNetwork network =
-                    new CoreNetwork(seed, NodeSettings.DEFAULT.withOverlay(overlay -> overlay.withMaxPeers(150)));
+                    new CoreNetwork(seed, NodeSettings.defaults().withOverlay(overlay -> overlay.withMaxPeers(150)));
             network.startWithin(Duration.ofSeconds(5), 300, SEEDS);
             network.run(Duration.ofSeconds(8));
             assertThat(CoreNetwork.disagreeing(network.nodes))

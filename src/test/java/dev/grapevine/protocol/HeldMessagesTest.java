@@ -34,7 +34,7 @@ class HeldMessagesTest {
     private static final Effect THIRD = new Effect.Deliver(NEWS, ANN.origin(), 3, List.of(Bytes.utf8("3")));
 
     private final NodeCore core =
-            new NodeCore(member(1), NodeSettings.DEFAULT, new SplittableRandom(1), new Time(0, 0));
+            new NodeCore(member(1), NodeSettings.defaults(), new SplittableRandom(1), new Time(0, 0));
     private final List<Effect> effects = new ArrayList<>();
 
     /** Ann has published; her second message is missing, her third waits for it, and nobody is shown yet. */

@@ -221,7 +221,7 @@ class JoinBatchTest {
             none.changed(new Effect.MemberChanged(member(i), MemberStatus.ALIVE), false, 0, effects::add);
         }
         assertThat(told()).containsExactly(shown(1), shown(2), shown(3));
-        assertThatThrownBy(() -> NodeSettings.DEFAULT.withJoinQuiet(Duration.ofMillis(-1)))
+        assertThatThrownBy(() -> NodeSettings.defaults().withJoinQuiet(Duration.ofMillis(-1)))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 }

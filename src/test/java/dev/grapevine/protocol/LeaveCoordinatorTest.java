@@ -35,7 +35,7 @@ class LeaveCoordinatorTest implements LeaveCoordinator.Cluster {
 
     private final FakeCluster cluster = new FakeCluster();
     private final StoreStack stack =
-            new StoreStack(SELF, cluster, AntiEntropySettings.DEFAULT, new SplittableRandom(1), new Time(0, 0));
+            new StoreStack(SELF, cluster, AntiEntropySettings.defaults(), new SplittableRandom(1), new Time(0, 0));
     private final Set<Origin> staying = new TreeSet<>(Set.of(PEER, OTHER));
     private final List<Effect> effects = new ArrayList<>();
     private final Lifecycle lifecycle = new Lifecycle();

@@ -28,7 +28,7 @@ class MassRemovalTest {
     private static final Member WITNESS = member(2);
     private static final Member FIRST_REMOVED = member(3);
 
-    private final NodeCore core = new NodeCore(SELF, NodeSettings.DEFAULT, new SplittableRandom(1), new Time(0, 0));
+    private final NodeCore core = new NodeCore(SELF, NodeSettings.defaults(), new SplittableRandom(1), new Time(0, 0));
 
     @Test
     void theFirstOfTwoHundredRemovedMembersIsOwedWhatWasPublishedMeanwhile() {

@@ -43,7 +43,7 @@ class MisbehaviourTest {
     private static final long SECOND = 1_000_000_000L;
 
     private final NodeCore core =
-            new NodeCore(member(1), NodeSettings.DEFAULT, new SplittableRandom(1), new Time(0, 0));
+            new NodeCore(member(1), NodeSettings.defaults(), new SplittableRandom(1), new Time(0, 0));
     private long now = 1;
     private String offence = "";
 

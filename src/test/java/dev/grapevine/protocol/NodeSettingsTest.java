@@ -20,8 +20,8 @@ class NodeSettingsTest {
     }
 
     private static NodeSettings probing(long interval, long timeout) {
-        return NodeSettings.DEFAULT.withMembership(swim ->
-                swim.withProbeInterval(Duration.ofMillis(interval)).withProbeTimeout(Duration.ofMillis(timeout)));
+        return NodeSettings.defaults().withMembership(swim -> swim.withProbeInterval(Duration.ofMillis(interval))
+                .withProbeTimeout(Duration.ofMillis(timeout)));
     }
 
     @Test
@@ -30,16 +30,18 @@ class NodeSettingsTest {
                 () -> probing(80, 40),
                 "tickInterval must be at most a quarter of probeInterval (PT0.08S), but was PT0.05S");
         assertRefused(
-                () -> NodeSettings.DEFAULT.withTickInterval(Duration.ofMillis(251)),
+                () -> NodeSettings.defaults().withTickInterval(Duration.ofMillis(251)),
                 "tickInterval must be at most a quarter of probeInterval (PT1S), but was PT0.251S");
-        assertThat(NodeSettings.DEFAULT.withTickInterval(Duration.ofMillis(250)).tickInterval())
+        assertThat(NodeSettings.defaults()
+                        .withTickInterval(Duration.ofMillis(250))
+                        .tickInterval())
                 .isEqualTo(Duration.ofMillis(250));
         assertThat(probing(200, 199).membership().probeInterval()).isEqualTo(Duration.ofMillis(200));
     }
 
     @Test
     void valuesThatDoNotFitTogetherAreRefused() {
-        NodeSettings defaults = NodeSettings.DEFAULT;
+        NodeSettings defaults = NodeSettings.defaults();
         assertRefused(
                 () -> probing(500, 500), "probeTimeout must be shorter than probeInterval (PT0.5S), but was PT0.5S");
         assertRefused(
@@ -53,7 +55,7 @@ class NodeSettingsTest {
 
     @Test
     void timesAndCountsOfMembershipThatAreNotPositiveAreRefused() {
-        MembershipSettings swim = MembershipSettings.DEFAULT;
+        MembershipSettings swim = MembershipSettings.defaults();
         assertRefused(() -> swim.withProbeInterval(NONE), "probeInterval must be positive, but was PT0S");
         assertRefused(() -> swim.withProbeTimeout(NONE), "probeTimeout must be positive, but was PT0S");
         assertRefused(() -> swim.withIndirectProbes(-1), "indirectProbes must be at least 0, but was -1");
@@ -71,7 +73,7 @@ class NodeSettingsTest {
 
     @Test
     void timesAndCountsOfLinksThatAreNotPositiveAreRefused() {
-        OverlaySettings overlay = OverlaySettings.DEFAULT;
+        OverlaySettings overlay = OverlaySettings.defaults();
         assertRefused(() -> overlay.withRetryMin(NONE), "retryMin must be positive, but was PT0S");
         assertRefused(() -> overlay.withRetryMax(NONE), "retryMax must be positive, but was PT0S");
         assertRefused(() -> overlay.withMaxDials(0), "maxDials must be at least 1, but was 0");
@@ -82,7 +84,7 @@ class NodeSettingsTest {
 
     @Test
     void viewsAndWalksBeyondTheirBoundsAreRefused() {
-        ViewSettings views = ViewSettings.DEFAULT;
+        ViewSettings views = ViewSettings.defaults();
         assertRefused(() -> views.withViews(0, 30), "activeView must be at least 1, but was 0");
         assertRefused(() -> views.withViews(5, 0), "passiveView must be at least 1, but was 0");
         assertRefused(() -> views.withWalks(16, 3), "activeWalk must be at most 15, but was 16");

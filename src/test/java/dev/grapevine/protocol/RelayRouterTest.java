@@ -36,7 +36,7 @@ class RelayRouterTest {
 
     private final FakeCluster cluster = new FakeCluster();
     private final DisseminationCore topics =
-            new DisseminationCore(SELF.origin(), cluster, DisseminationSettings.DEFAULT, new Random(1), () -> 0);
+            new DisseminationCore(SELF.origin(), cluster, DisseminationSettings.defaults(), new Random(1), () -> 0);
     private final RelayRouter detours = new RelayRouter(SELF, cluster, topics, new RouteRecorder());
     private final List<Effect> effects = new ArrayList<>();
     private final List<Origin> opened = new ArrayList<>();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 class RestTest {
 
-    private static final Duration TICK = NodeSettings.DEFAULT.tickInterval();
+    private static final Duration TICK = NodeSettings.defaults().tickInterval();
     private static final Duration MOST = Duration.ofSeconds(1);
     private static final int SEEDS = 20;
 
@@ -33,7 +33,7 @@ class RestTest {
     }
 
     private static CoreNetwork settled(long seed) {
-        CoreNetwork network = new CoreNetwork(seed, NodeSettings.DEFAULT);
+        CoreNetwork network = new CoreNetwork(seed, NodeSettings.defaults());
         network.start(5, CoreNetwork.address(0));
         network.run(Duration.ofSeconds(15));
         return network;

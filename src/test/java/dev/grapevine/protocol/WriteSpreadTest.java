@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
 class WriteSpreadTest {
 
     private static final int MEMBERS = 80;
-    private static final NodeSettings FEW_LINKS = NodeSettings.DEFAULT.withOverlay(overlay -> overlay.withMaxPeers(40));
+    private static final NodeSettings FEW_LINKS =
+            NodeSettings.defaults().withOverlay(overlay -> overlay.withMaxPeers(40));
 
     private static NodeSettings by(String strategy) {
         return FEW_LINKS.withRumors(rumors -> rumors.withStrategy(Strategy.named(strategy)));
@@ -52,7 +53,7 @@ class WriteSpreadTest {
 
     @Test
     void inAFullMeshNothingIsSpreadByEpidemics() {
-        WriteRace race = new WriteRace(20, NodeSettings.DEFAULT, true, 0, 1);
+        WriteRace race = new WriteRace(20, NodeSettings.defaults(), true, 0, 1);
         assertThat(race.run().copies()).as("to each other member once").isEqualTo(19 / 20.0);
     }
 

@@ -435,7 +435,7 @@ class ServiceTest {
         SimulatedCluster large = SimulatedCluster.builder()
                 .members(24)
                 .seed(7)
-                .settings(NodeSettings.DEFAULT.withOverlay(overlay -> overlay.withMaxPeers(12)))
+                .settings(NodeSettings.defaults().withOverlay(overlay -> overlay.withMaxPeers(12)))
                 .start();
         large.awaitMembership(LIMIT);
         Function<String, Mono<Long>> serveAndCallAll = name -> Flux.range(1, 23)
@@ -489,8 +489,8 @@ class ServiceTest {
         SimulatedCluster large = SimulatedCluster.builder()
                 .members(12)
                 .seed(7)
-                .settings(NodeSettings.DEFAULT.withOverlay(
-                        overlay -> overlay.withMaxPeers(4).withViews(views -> views.withViews(4, 12))))
+                .settings(NodeSettings.defaults()
+                        .withOverlay(overlay -> overlay.withMaxPeers(4).withViews(views -> views.withViews(4, 12))))
                 .start();
         large.awaitMembership(LIMIT);
         Function<Integer, Service<String, String>> echo =

@@ -32,7 +32,7 @@ class CausalMemoryTest {
     private final DisseminationCore core = new DisseminationCore(
             origin(1),
             new FakeCluster(present::contains),
-            DisseminationSettings.DEFAULT,
+            DisseminationSettings.defaults(),
             new SplittableRandom(1),
             () -> 0);
 

@@ -37,7 +37,7 @@ final class ChurnSimulation {
      * @param slower by how much the intervals of membership are stretched
      */
     static NodeSettings settings(Duration retention, int slower) {
-        return NodeSettings.DEFAULT
+        return NodeSettings.defaults()
                 .withMembership(swim -> swim.withDeadRetention(retention)
                         .withProbeInterval(swim.probeInterval().multipliedBy(slower))
                         .withProbeTimeout(swim.probeTimeout().multipliedBy(slower))
@@ -106,7 +106,7 @@ final class ChurnSimulation {
 
     ChurnSimulation(Plan plan, String replay) {
         this.plan = plan;
-        this.context = new SimulationContext(plan.seed(), replay, LinkLimits.DEFAULT, FrameCarrier.BY_REFERENCE);
+        this.context = new SimulationContext(plan.seed(), replay, LinkLimits.defaults(), FrameCarrier.BY_REFERENCE);
         this.random = SimulationRandom.derive(plan.seed(), "churn");
         this.faults = new Faults(context.network(), context.log(), new Lives());
         this.slots = new CoreNode[plan.members()];

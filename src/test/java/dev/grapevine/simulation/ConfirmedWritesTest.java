@@ -169,8 +169,8 @@ class ConfirmedWritesTest {
         SimulatedCluster large = SimulatedCluster.builder()
                 .members(20)
                 .expectedMembers(20)
-                .settings(NodeSettings.DEFAULT.withOverlay(
-                        overlay -> overlay.withMaxPeers(8).withViews(views -> views.withViews(4, 12))))
+                .settings(NodeSettings.defaults()
+                        .withOverlay(overlay -> overlay.withMaxPeers(8).withViews(views -> views.withViews(4, 12))))
                 .start();
         large.awaitMembership(Duration.ofSeconds(30));
         large.advance(Duration.ofSeconds(5));

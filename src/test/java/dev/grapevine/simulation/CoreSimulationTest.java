@@ -37,7 +37,7 @@ class CoreSimulationTest {
 
     static CoreSimulation run(long seed) {
         int members = 3 + (int) (seed % 5);
-        NodeSettings settings = seed % 4 < 2 ? NodeSettings.DEFAULT : Tight.STORES;
+        NodeSettings settings = seed % 4 < 2 ? NodeSettings.defaults() : Tight.STORES;
         if (seed % 8 < 4) { // a member that dies while it is held back is never shown: no removal to be checked
             settings = settings.withJoinQuiet(Duration.ZERO);
         }

@@ -345,7 +345,7 @@ class DataTypesTest {
     void whateverWouldBeAMapTooManyIsRefusedHere() {
         SimulatedCluster cluster = SimulatedCluster.builder()
                 .members(1)
-                .settings(NodeSettings.DEFAULT.withAntiEntropy(maps -> maps.withMaxStores(1)))
+                .settings(NodeSettings.defaults().withAntiEntropy(maps -> maps.withMaxStores(1)))
                 .start();
         Grapevine node = cluster.node(0);
         cluster.advance(Duration.ofSeconds(1));

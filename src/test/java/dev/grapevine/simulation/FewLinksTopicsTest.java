@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 class FewLinksTopicsTest {
 
     private static final int MEMBERS = 40;
-    private static final NodeSettings FEW_LINKS = NodeSettings.DEFAULT.withOverlay(
-            overlay -> overlay.withMaxPeers(12).withViews(views -> views.withViews(4, 12)));
+    private static final NodeSettings FEW_LINKS = NodeSettings.defaults()
+            .withOverlay(overlay -> overlay.withMaxPeers(12).withViews(views -> views.withViews(4, 12)));
 
     @Test
     void everyMemberIsGivenAllInOrderWithoutGapsThoughATenthOfFramesIsLostAndATenthOfMembersDies() {

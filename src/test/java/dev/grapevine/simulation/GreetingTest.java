@@ -30,8 +30,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class GreetingTest {
 
     private static final Duration DEADLINE = Duration.ofSeconds(30);
-    private static final NodeSettings FEW_LINKS = NodeSettings.DEFAULT.withOverlay(
-            overlay -> overlay.withMaxPeers(8).withViews(views -> views.withViews(4, 12)));
+    private static final NodeSettings FEW_LINKS = NodeSettings.defaults()
+            .withOverlay(overlay -> overlay.withMaxPeers(8).withViews(views -> views.withViews(4, 12)));
 
     /** What is said, and how. */
     enum Kind {
@@ -44,7 +44,7 @@ class GreetingTest {
     @ParameterizedTest
     @EnumSource
     void aNewcomerIsGivenTheGreetingsOfAllWhoSawItJoin(Kind kind) {
-        Seeds.run("GreetingTest", 1, seed -> greet(kind, 10, NodeSettings.DEFAULT, seed));
+        Seeds.run("GreetingTest", 1, seed -> greet(kind, 10, NodeSettings.defaults(), seed));
     }
 
     @ParameterizedTest
@@ -58,7 +58,7 @@ class GreetingTest {
     @EnumSource
     @Tag("full")
     void theFirstMessageAfterAHealedSplitReachesAllWhoAreShown(Kind kind) {
-        Seeds.run("GreetingTest", 1, seed -> afterSplit(kind, 10, NodeSettings.DEFAULT, seed));
+        Seeds.run("GreetingTest", 1, seed -> afterSplit(kind, 10, NodeSettings.defaults(), seed));
     }
 
     @ParameterizedTest

@@ -179,7 +179,7 @@ class HeaderSimulationTest {
         if (route == Route.ZONE_RELAYS) {
             builder.members(6).zones("a", "b");
         } else if (route == Route.PARTIAL_VIEW) {
-            builder.members(12).settings(NodeSettings.DEFAULT.withOverlay(overlay -> overlay.withMaxPeers(6)
+            builder.members(12).settings(NodeSettings.defaults().withOverlay(overlay -> overlay.withMaxPeers(6)
                     .withViews(views -> views.withViews(4, 12))));
         }
         SimulatedCluster cluster = builder.start();

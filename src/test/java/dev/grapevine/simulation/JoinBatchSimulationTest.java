@@ -22,7 +22,7 @@ class JoinBatchSimulationTest {
     private static final Duration SOON = Duration.ofSeconds(15);
 
     /** Long enough that a member can come and be known dead before it would be shown. */
-    private static final NodeSettings PATIENT = NodeSettings.DEFAULT.withJoinQuiet(Duration.ofSeconds(1));
+    private static final NodeSettings PATIENT = NodeSettings.defaults().withJoinQuiet(Duration.ofSeconds(1));
 
     private final List<String> observed = new ArrayList<>();
 

@@ -51,7 +51,7 @@ public final class JoinStorm {
         SimulatedCluster cluster = SimulatedCluster.builder()
                 .members(members)
                 .seed(seed)
-                .settings(NodeSettings.DEFAULT.withJoinQuiet(joinQuiet))
+                .settings(NodeSettings.defaults().withJoinQuiet(joinQuiet))
                 .encoding(false)
                 .start();
         if (!spread.isZero()) {

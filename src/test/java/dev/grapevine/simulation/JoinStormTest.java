@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 class JoinStormTest {
 
-    private static final Duration QUIET = NodeSettings.DEFAULT.joinQuiet();
+    private static final Duration QUIET = NodeSettings.defaults().joinQuiet();
     private static final int RAPID = 4;
 
     @Test

@@ -29,7 +29,7 @@ class JoinerWritesTest {
     private static final Duration HOUR = Duration.ofHours(1);
 
     private final SimulationContext context =
-            new SimulationContext(1, "run the test again", LinkLimits.DEFAULT, FrameCarrier.encoding());
+            new SimulationContext(1, "run the test again", LinkLimits.defaults(), FrameCarrier.encoding());
     private final Grapevine first = builder().epoch(5).build();
     private final Grapevine joiner = builder().seeds("node-0").build();
 

@@ -176,8 +176,8 @@ class LargeMessagesSimulationTest {
                 .members(members)
                 .seed(3)
                 .encoding(false)
-                .settings(NodeSettings.DEFAULT.withOverlay(
-                        overlay -> overlay.withMaxPeers(8).withViews(views -> views.withViews(4, 8))))
+                .settings(NodeSettings.defaults()
+                        .withOverlay(overlay -> overlay.withMaxPeers(8).withViews(views -> views.withViews(4, 8))))
                 .start();
         few.awaitMembership(Duration.ofSeconds(30));
         few.advance(Duration.ofSeconds(5));

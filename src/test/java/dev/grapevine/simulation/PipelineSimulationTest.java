@@ -52,7 +52,7 @@ class PipelineSimulationTest {
         SimulatedCluster cluster = SimulatedCluster.builder()
                 .members(7)
                 .seed(seed)
-                .settings(seed % 2 == 0 ? NodeSettings.DEFAULT : Tight.STORES)
+                .settings(seed % 2 == 0 ? NodeSettings.defaults() : Tight.STORES)
                 .observers(node -> new GrapevineObserver() {
                     @Override
                     public void protocol(ProtocolEvent event, long count) {

@@ -225,7 +225,7 @@ class ReplayHistoryTest {
     @Test
     void backpressureHoldsPublishersBackWhileASilentMemberDelaysTheHistory() {
         SimulatedCluster cluster = start(builder(3, 1)
-                .settings(NodeSettings.DEFAULT.withDissemination(topics -> topics.withRetainedBytes(8 << 20))));
+                .settings(NodeSettings.defaults().withDissemination(topics -> topics.withRetainedBytes(8 << 20))));
         cluster.partition(Set.of(0), Set.of(2));
         List<Long> sequences = new ArrayList<>();
         topic(cluster, 2, "room")
@@ -359,7 +359,7 @@ class ReplayHistoryTest {
     @ValueSource(ints = {10, 60})
     void aFullTableAtTheReaderLosesNothingSilently(int subscribed) {
         SimulatedCluster cluster = start(
-                builder(3, 1).settings(NodeSettings.DEFAULT.withDissemination(topics -> topics.withMaxStreams(64))));
+                builder(3, 1).settings(NodeSettings.defaults().withDissemination(topics -> topics.withMaxStreams(64))));
         List<Delivery<String>> live = new ArrayList<>();
         for (int user = 60 - subscribed; user < 60; user++) {
             topic(cluster, 2, "inbox." + user).deliveries().subscribe(live::add);

@@ -60,7 +60,7 @@ class RetainedStartTest {
 
     @Test
     void aMemberThatStartsLaterIsGivenWhatIsRetainedAndThenWhatFollows() {
-        SimulatedCluster cluster = cluster(3, NodeSettings.DEFAULT);
+        SimulatedCluster cluster = cluster(3, NodeSettings.defaults());
         cluster.crash(2);
         publish(cluster, 0, 1, 3_000);
         cluster.restart(2);
@@ -81,7 +81,7 @@ class RetainedStartTest {
 
     @Test
     void aSubscriberThatDidNotAskForItIsGivenWhatFollowsOnly() {
-        SimulatedCluster cluster = cluster(3, NodeSettings.DEFAULT);
+        SimulatedCluster cluster = cluster(3, NodeSettings.defaults());
         publish(cluster, 0, 1, 10);
 
         StepVerifier.create(news(cluster, 1)
@@ -97,7 +97,7 @@ class RetainedStartTest {
 
     @Test
     void aSlowSubscriberIsGivenItAsItAsksAndOverflowsNothing() {
-        SimulatedCluster cluster = cluster(3, NodeSettings.DEFAULT);
+        SimulatedCluster cluster = cluster(3, NodeSettings.defaults());
         publish(cluster, 0, 1, 500);
         List<String> given = new ArrayList<>();
         Flux<String> values = news(cluster, 1)
@@ -122,7 +122,7 @@ class RetainedStartTest {
     @Test
     void whatGaveWayWhileASlowSubscriberTookItsTimeIsAGapInItsPlace() {
         SimulatedCluster cluster =
-                cluster(2, NodeSettings.DEFAULT.withDissemination(topics -> topics.withRetainedBytes(100 * 70)));
+                cluster(2, NodeSettings.defaults().withDissemination(topics -> topics.withRetainedBytes(100 * 70)));
         publish(cluster, 0, 1, 50);
         List<Delivery<String>> given = new ArrayList<>();
         Flux<Delivery<String>> deliveries =
@@ -161,7 +161,7 @@ class RetainedStartTest {
 
     @Test
     void whoAcknowledgesIsGivenItToo() {
-        SimulatedCluster cluster = cluster(3, NodeSettings.DEFAULT);
+        SimulatedCluster cluster = cluster(3, NodeSettings.defaults());
         publish(cluster, 0, 1, 20);
         Flux<Acknowledgeable<String>> given = news(cluster, 1)
                 .from(Start.RETAINED)
@@ -177,7 +177,7 @@ class RetainedStartTest {
 
     @Test
     void theNodeThatStopsCompletesIt() {
-        SimulatedCluster cluster = cluster(2, NodeSettings.DEFAULT);
+        SimulatedCluster cluster = cluster(2, NodeSettings.defaults());
 
         StepVerifier.create(news(cluster, 1).from(Start.RETAINED).messages())
                 .then(() -> cluster.stop(1))
@@ -187,7 +187,7 @@ class RetainedStartTest {
 
     @Test
     void replayReportsWhereRetainedMessagesEndBeforeItDeliversThem() {
-        SimulatedCluster cluster = cluster(2, NodeSettings.DEFAULT);
+        SimulatedCluster cluster = cluster(2, NodeSettings.defaults());
         publish(cluster, 0, 1, 2);
         cluster.advance(SOON);
         List<Object> seen = new ArrayList<>();
@@ -202,7 +202,7 @@ class RetainedStartTest {
 
     @Test
     void theEndOfTheHistoryIsReportedOnceBetweenRetainedAndLiveMessages() {
-        SimulatedCluster cluster = cluster(2, NodeSettings.DEFAULT);
+        SimulatedCluster cluster = cluster(2, NodeSettings.defaults());
         publish(cluster, 0, 1, 2);
         List<Object> seen = new ArrayList<>();
 
@@ -218,7 +218,7 @@ class RetainedStartTest {
     @Test
     @Tag("full")
     void aNodeHasSoManyOfThemAndAnEndedOneMakesRoom() {
-        SimulatedCluster cluster = cluster(2, NodeSettings.DEFAULT);
+        SimulatedCluster cluster = cluster(2, NodeSettings.defaults());
         Flux<Message<String>> messages = news(cluster, 1).from(Start.RETAINED).messages();
         List<Disposable> subscriptions = new ArrayList<>();
         for (int i = 0; i < 65_536; i++) {
@@ -236,8 +236,8 @@ class RetainedStartTest {
     @Test
     @Tag("full")
     void beyondAMeshAMemberThatStartsLaterIsGivenWhatNeighboursRetainThoughTheLinksLose() {
-        NodeSettings fewLinks = NodeSettings.DEFAULT.withOverlay(
-                overlay -> overlay.withMaxPeers(8).withViews(views -> views.withViews(4, 12)));
+        NodeSettings fewLinks = NodeSettings.defaults()
+                .withOverlay(overlay -> overlay.withMaxPeers(8).withViews(views -> views.withViews(4, 12)));
         SimulatedCluster cluster = cluster(20, fewLinks);
         cluster.crash(19);
         cluster.awaitMembership(Duration.ofSeconds(30));

@@ -50,7 +50,7 @@ class SeedRegistryTest {
     private static final Duration MINUTE = Duration.ofMinutes(1);
 
     private final SimulationContext context =
-            new SimulationContext(1, "run the test again", LinkLimits.DEFAULT, FrameCarrier.encoding());
+            new SimulationContext(1, "run the test again", LinkLimits.defaults(), FrameCarrier.encoding());
     private final Map<String, Long> renewedAt = new TreeMap<>();
     private final List<Connection> connections = new ArrayList<>();
     private ChronoUnit resolution = ChronoUnit.NANOS;

@@ -239,7 +239,7 @@ class SimulatedClusterTest {
 
     @Test
     void aCoreThatDoesNotConvergeIsAFailureWithTheSeed() {
-        CoreSimulation simulation = new CoreSimulation(77, 4, NodeSettings.DEFAULT, "again with 77");
+        CoreSimulation simulation = new CoreSimulation(77, 4, NodeSettings.defaults(), "again with 77");
         FaultSchedule schedule =
                 new FaultSchedule().at(Duration.ofSeconds(3), faults -> faults.partition(Set.of(0, 1), Set.of(2, 3)));
         assertThatThrownBy(() -> simulation.run(schedule, Duration.ofSeconds(50), Duration.ZERO))

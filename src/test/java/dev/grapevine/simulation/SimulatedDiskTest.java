@@ -29,7 +29,7 @@ class SimulatedDiskTest {
     private static final int SECTOR = SimulatedDisk.SECTOR_BYTES;
 
     private final SimulationContext context =
-            new SimulationContext(1, "run the test", LinkLimits.DEFAULT, FrameCarrier.BY_REFERENCE);
+            new SimulationContext(1, "run the test", LinkLimits.defaults(), FrameCarrier.BY_REFERENCE);
     private final SimulatedHost host = context.addHost();
     private final SimulatedDisk disk = new SimulatedDisk(context, host);
     private final List<String> ran = new ArrayList<>();

@@ -46,7 +46,7 @@ class SimulatedNetworkTest {
             64 << 10,
             8,
             2 << 20,
-            LaneWeights.DEFAULT,
+            LaneWeights.defaults(),
             4,
             8,
             Duration.ofSeconds(5),

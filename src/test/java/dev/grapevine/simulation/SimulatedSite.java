@@ -46,7 +46,8 @@ final class SimulatedSite {
     boolean omitsExtension;
 
     /** How long lookups take to fail while the name server is paused, or null while it answers. */
-    @Nullable Duration resolverTimeout;
+    @Nullable
+    Duration resolverTimeout;
 
     /** Whether the name server answers with an error. */
     boolean isDnsFailing;
@@ -57,7 +58,7 @@ final class SimulatedSite {
     private final Map<Address, Supplier<Address>> balancers = new HashMap<>();
 
     SimulatedSite(long seed, int hosts) {
-        context = new SimulationContext(seed, "run the test again", LinkLimits.DEFAULT, FrameCarrier.encoding());
+        context = new SimulationContext(seed, "run the test again", LinkLimits.defaults(), FrameCarrier.encoding());
         IntStream.range(0, hosts).forEach(i -> context.addHost());
     }
 

@@ -38,7 +38,7 @@ class StartupReadinessTest {
     private static final int ENTRIES = 100;
 
     private final SimulationContext context =
-            new SimulationContext(1, "run the test again", LinkLimits.DEFAULT, FrameCarrier.encoding());
+            new SimulationContext(1, "run the test again", LinkLimits.defaults(), FrameCarrier.encoding());
 
     @ParameterizedTest
     @CsvSource({"100, true", "4300, true", "100, false"})

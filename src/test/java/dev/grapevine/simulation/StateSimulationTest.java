@@ -94,7 +94,7 @@ class StateSimulationTest {
                     .seed(seed)
                     .encoding(seed % 4 == 0)
                     .latency(Duration.ofMillis(1), upTo(20))
-                    .settings(random.nextBoolean() ? NodeSettings.DEFAULT : Tight.STORES)
+                    .settings(random.nextBoolean() ? NodeSettings.defaults() : Tight.STORES)
                     .replay(Seeds.replay("StateSimulationTest", seed));
             this.cluster = OldCluster.startInSomeSeeds(mode.apply(builder), OldCluster.STATE_WORKLOAD);
             this.workload = new ClusterWorkload(cluster);

@@ -53,12 +53,12 @@ final class SubscriptionChurn implements SubscriptionChecker.World {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
     /** Five members form a full mesh, and ten do not. */
-    private static final NodeSettings FEW_PEERS = NodeSettings.DEFAULT.withOverlay(
-            overlay -> overlay.withMaxPeers(6).withViews(views -> views.withViews(4, 12)));
+    private static final NodeSettings FEW_PEERS = NodeSettings.defaults()
+            .withOverlay(overlay -> overlay.withMaxPeers(6).withViews(views -> views.withViews(4, 12)));
 
     private static final int MAX_STREAMS = 24;
     private static final NodeSettings SMALL_TABLES =
-            NodeSettings.DEFAULT.withDissemination(topics -> topics.withMaxStreams(MAX_STREAMS));
+            NodeSettings.defaults().withDissemination(topics -> topics.withMaxStreams(MAX_STREAMS));
 
     /** What a run has besides churn and faults. */
     enum Scenario {
@@ -88,7 +88,7 @@ final class SubscriptionChurn implements SubscriptionChecker.World {
         this.fillsTables = scenario == Scenario.FULL_TABLES;
         this.cluster = SimulatedCluster.builder()
                 .members(crossesModes ? 10 : random.nextInt(fillsTables ? 4 : 3, 9))
-                .settings(crossesModes ? FEW_PEERS : fillsTables ? SMALL_TABLES : NodeSettings.DEFAULT)
+                .settings(crossesModes ? FEW_PEERS : fillsTables ? SMALL_TABLES : NodeSettings.defaults())
                 .zones(random.nextInt(3) == 0 ? new String[] {"x", "y"} : new String[0])
                 .clockSkew(Duration.ofMillis(random.nextBoolean() ? 5 : 5_000))
                 .observers(this::observer)

@@ -29,7 +29,7 @@ class TakenInStateTest {
     private final SimulatedCluster cluster = SimulatedCluster.builder()
             .members(2)
             .seed(7)
-            .settings(NodeSettings.DEFAULT.withAntiEntropy(settings -> settings.withLogBytes(1000)))
+            .settings(NodeSettings.defaults().withAntiEntropy(settings -> settings.withLogBytes(1000)))
             .observers(node -> new GrapevineObserver() {
                 @Override
                 public void protocol(ProtocolEvent event, long count) {

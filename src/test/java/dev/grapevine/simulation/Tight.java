@@ -6,8 +6,9 @@ import dev.grapevine.protocol.NodeSettings;
 final class Tight {
 
     /** A log of operations that forgets, so that state is transferred, in chunks of a few keys. */
-    static final NodeSettings STORES = NodeSettings.DEFAULT.withAntiEntropy(
-            stores -> stores.withLogBytes(1024).withChunkBytes(200).withCloudDots(16));
+    static final NodeSettings STORES = NodeSettings.defaults()
+            .withAntiEntropy(
+                    stores -> stores.withLogBytes(1024).withChunkBytes(200).withCloudDots(16));
 
     private Tight() {}
 }

@@ -41,7 +41,7 @@ final class TopicLives {
 
     /** No message gives way to others, so whoever begins with what is retained begins with the first one. */
     private static final NodeSettings SETTINGS =
-            NodeSettings.DEFAULT.withDissemination(topics -> topics.withRetainedBytes(200 << 20));
+            NodeSettings.defaults().withDissemination(topics -> topics.withRetainedBytes(200 << 20));
 
     /** The two sides of a split hold only each other until they renew their links, which takes minutes by default. */
     private static final NodeSettings FEW_LINKS = SETTINGS.withOverlay(overlay -> overlay.withMaxPeers(6)

@@ -101,13 +101,13 @@ class TopicTuningTest {
     @Test
     @Tag("full")
     void whereOneFrameInTenIsLostLossesAreFoundAndRepairedSoonerThanAtAFixedIntervalAndItIsSaidWhy() {
-        SimulatedCluster fixed = cluster(NodeSettings.DEFAULT.withTuning(settings -> settings.withAdaptive(false)));
+        SimulatedCluster fixed = cluster(NodeSettings.defaults().withTuning(settings -> settings.withAdaptive(false)));
         fixed.faults().loss(0.1);
         fixed.advance(Duration.ofMinutes(1));
         List<Long> before = repairs(fixed);
         assertThat(topics()).isEqualTo(TopicPace.of(Duration.ofMillis(500), Duration.ofMillis(500)));
 
-        SimulatedCluster adaptive = cluster(NodeSettings.DEFAULT);
+        SimulatedCluster adaptive = cluster(NodeSettings.defaults());
         adaptive.advance(Duration.ofSeconds(30));
         assertThat(topics().reasons()).isEmpty();
         adaptive.faults().loss(0.1);
@@ -135,7 +135,7 @@ class TopicTuningTest {
     /** How many messages came twice of those that all missed, with round trips of 0.3 s and an interval of 0.2 s. */
     private long repeated(UnaryOperator<TuningSettings> tuning) {
         repeated = 0;
-        SimulatedCluster cluster = cluster(NodeSettings.DEFAULT
+        SimulatedCluster cluster = cluster(NodeSettings.defaults()
                 .withDissemination(settings -> settings.withPullRetry(Duration.ofMillis(200)))
                 .withTuning(tuning));
         cluster.faults().latency(Duration.ofMillis(150), Duration.ZERO);
@@ -160,7 +160,7 @@ class TopicTuningTest {
     @Test
     void withinABudgetMembersCatchUpAsFastAsThatLetsInTurns() {
         SimulatedCluster cluster =
-                cluster(NodeSettings.DEFAULT.withTuning(settings -> settings.withTopicBytesPerSecond(800_000)));
+                cluster(NodeSettings.defaults().withTuning(settings -> settings.withTopicBytesPerSecond(800_000)));
         assertThat(topics().repairBytesPerSecond()).isEqualTo(700_000);
         assertThat(topics().reasons()).containsExactly(Reason.BUDGET);
         int[] got = new int[MEMBERS];

@@ -30,7 +30,7 @@ class TwinTest {
     private int changes;
 
     private CoreNode node(SimulationContext context, String name) {
-        return new CoreNode(context, context.addHost(), name, NodeSettings.DEFAULT, (node, effect) -> {
+        return new CoreNode(context, context.addHost(), name, NodeSettings.defaults(), (node, effect) -> {
             if (effect instanceof Effect.JoinChanged changed) {
                 states.put(node, changed.state());
             }
@@ -44,7 +44,7 @@ class TwinTest {
             others.clear();
             seeds.clear();
             SimulationContext context = new SimulationContext(
-                    seed, "mvn -Dtest=TwinTest test", LinkLimits.DEFAULT, FrameCarrier.BY_REFERENCE);
+                    seed, "mvn -Dtest=TwinTest test", LinkLimits.defaults(), FrameCarrier.BY_REFERENCE);
             for (int i = 0; i < 3; i++) {
                 CoreNode other = node(context, "node " + i);
                 others.add(other);

@@ -26,7 +26,7 @@ class TypeSimulationTest {
         SimulatedCluster cluster = SimulatedCluster.builder()
                 .members(members)
                 .seed(seed)
-                .settings(seed % 2 == 0 ? NodeSettings.DEFAULT : Tight.STORES)
+                .settings(seed % 2 == 0 ? NodeSettings.defaults() : Tight.STORES)
                 .replay(Seeds.replay("TypeSimulationTest", seed))
                 .start();
         ClusterWorkload workload = new ClusterWorkload(cluster);

@@ -30,8 +30,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("ci")
 class UnheardTest {
 
-    private static final NodeSettings FEW_LINKS = NodeSettings.DEFAULT.withOverlay(
-            overlay -> overlay.withMaxPeers(8).withViews(views -> views.withViews(4, 12)));
+    private static final NodeSettings FEW_LINKS = NodeSettings.defaults()
+            .withOverlay(overlay -> overlay.withMaxPeers(8).withViews(views -> views.withViews(4, 12)));
 
     /** How a publisher's life ends while a subscriber is cut off from it. */
     enum End {
@@ -57,7 +57,7 @@ class UnheardTest {
     void whoWasCutOffIsToldThatAPublisherMayHaveSaidMore(End end) {
         Seeds.run("UnheardTest", 2, seed -> {
             for (int members : List.of(2, 3, 10)) {
-                assertThat(cutOff(members, NodeSettings.DEFAULT, end, 3, seed))
+                assertThat(cutOff(members, NodeSettings.defaults(), end, 3, seed))
                         .as("%d members, seed %d", members, seed)
                         .containsExactly("1", "2", "3", "from 4");
             }
@@ -67,7 +67,7 @@ class UnheardTest {
     @ParameterizedTest
     @EnumSource
     void soItIsIfNothingWasEverHeardOfThePublisher(End end) {
-        Seeds.run("UnheardTest", 2, seed -> assertThat(cutOff(3, NodeSettings.DEFAULT, end, 0, seed))
+        Seeds.run("UnheardTest", 2, seed -> assertThat(cutOff(3, NodeSettings.defaults(), end, 0, seed))
                 .as("seed %d", seed)
                 .containsExactly("from 1"));
     }
@@ -85,7 +85,7 @@ class UnheardTest {
     @Test
     void aPublisherThatComesBackGoesOnWhereItWas() {
         Seeds.run("UnheardTest", 2, seed -> {
-            SimulatedCluster cluster = start(3, NodeSettings.DEFAULT, seed);
+            SimulatedCluster cluster = start(3, NodeSettings.defaults(), seed);
             List<String> given = listen(cluster, Order.PUBLISHER);
             say(cluster, 1, 3);
             Partition cut = cluster.partition(Set.of(0), Set.of(1, 2));
@@ -102,7 +102,7 @@ class UnheardTest {
     void whoeverStopsInOrderLeavesNoDoubt() {
         Seeds.run("UnheardTest", 5, seed -> {
             for (Order order : Order.values()) {
-                SimulatedCluster cluster = start(5, NodeSettings.DEFAULT, seed);
+                SimulatedCluster cluster = start(5, NodeSettings.defaults(), seed);
                 List<String> given = listen(cluster, order);
                 topic(cluster.node(1), order).publish("last").subscribe();
                 cluster.stop(1);
@@ -116,7 +116,7 @@ class UnheardTest {
 
     @Test
     void whoStoodStillWhileAPublisherSaidMuchAndStoppedIsToldWhatItMisses() {
-        SimulatedCluster cluster = start(3, NodeSettings.DEFAULT, 3);
+        SimulatedCluster cluster = start(3, NodeSettings.defaults(), 3);
         List<String> given = listen(cluster, Order.PUBLISHER);
         cluster.stall(0, Duration.ofSeconds(30)); // outlasts the wait of a stopping publisher
         for (int i = 1; i <= 1000; i++) {
@@ -135,7 +135,7 @@ class UnheardTest {
     @CsvSource({"2, 8", "2, 25", "3, 8", "3, 25"})
     void aPausedSubscriberGetsTheMessagesOfAKilledPublisherOrAGap(int members, int seconds) {
         Seeds.run("UnheardTest", 20, seed -> {
-            SimulatedCluster cluster = start(members, NodeSettings.DEFAULT, seed);
+            SimulatedCluster cluster = start(members, NodeSettings.defaults(), seed);
             List<String> given = listen(cluster, Order.PUBLISHER);
             cluster.stall(0, Duration.ofSeconds(seconds));
             cluster.advance(Duration.ofSeconds(seconds - 2));
@@ -150,7 +150,7 @@ class UnheardTest {
     @Test
     void aShortPauseCausesNoGapForADeployOrALaterKill() {
         Seeds.run("UnheardTest", 20, seed -> {
-            SimulatedCluster cluster = start(4, NodeSettings.DEFAULT, seed);
+            SimulatedCluster cluster = start(4, NodeSettings.defaults(), seed);
             List<Delivery<String>> given = new ArrayList<>();
             topic(cluster.node(0), Order.PUBLISHER).deliveries().subscribe(given::add);
             cluster.stall(0, Duration.ofSeconds(3));
@@ -166,7 +166,7 @@ class UnheardTest {
     @Test
     void whoGreetsANewcomerAndStopsAtOnceIsHeard() {
         Seeds.run("UnheardTest", 20, seed -> {
-            SimulatedCluster cluster = start(5, NodeSettings.DEFAULT, seed);
+            SimulatedCluster cluster = start(5, NodeSettings.defaults(), seed);
             List<String> given = new ArrayList<>();
             Origin greeter = cluster.origin(1);
             cluster.stop(0);
@@ -195,7 +195,7 @@ class UnheardTest {
 
     @Test
     void criticalMessagesAndCausalTopicsAreToldOfToo() {
-        SimulatedCluster cluster = start(3, NodeSettings.DEFAULT, 1);
+        SimulatedCluster cluster = start(3, NodeSettings.defaults(), 1);
         List<String> causal = listen(cluster, Order.CAUSAL);
         List<Delivery<String>> critical = new ArrayList<>();
         Topic<String> alarms = cluster.node(0).topic("alarms", Codecs.utf8());

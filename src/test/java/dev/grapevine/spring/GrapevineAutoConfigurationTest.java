@@ -135,8 +135,8 @@ class GrapevineAutoConfigurationTest {
     void thePropertiesHaveTheDefaultsOfTheLibrary() {
         runner.run(context -> {
             GrapevineProperties properties = context.getBean(GrapevineProperties.class);
-            assertThat(properties.toSettings()).isEqualTo(NodeSettings.DEFAULT);
-            assertThat(properties.links().toLimits()).isEqualTo(LinkLimits.DEFAULT);
+            assertThat(properties.toSettings()).isEqualTo(NodeSettings.defaults());
+            assertThat(properties.links().toLimits()).isEqualTo(LinkLimits.defaults());
             assertThat(properties.drainTimeout()).isEqualTo(GrapevineBuilder.DEFAULT_DRAIN_TIMEOUT);
             assertThat(properties.seeds()).isEmpty();
         });
@@ -154,7 +154,7 @@ class GrapevineAutoConfigurationTest {
                             .toSettings()
                             .antiEntropy();
                     assertThat(settings)
-                            .isEqualTo(AntiEntropySettings.DEFAULT
+                            .isEqualTo(AntiEntropySettings.defaults()
                                     .withReadyTimeout(Duration.ofMinutes(5))
                                     .withReadyGracePeriod(Duration.ofSeconds(1))
                                     .withReadyWhenRefused(true)

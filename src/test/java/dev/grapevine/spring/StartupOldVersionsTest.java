@@ -71,7 +71,7 @@ class StartupOldVersionsTest {
     @Test
     void aTransportCreatedDirectlyFailsToo() {
         assertThatIllegalStateException()
-                .isThrownBy(() -> RSocketTransport.create(LinkLimits.DEFAULT, "orders"))
+                .isThrownBy(() -> RSocketTransport.create(LinkLimits.defaults(), "orders"))
                 .withMessageStartingWith("Grapevine requires Netty 4.2");
     }
 

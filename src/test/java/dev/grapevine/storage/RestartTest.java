@@ -235,7 +235,7 @@ class RestartTest extends StoredNodes {
 
     private long bytesToCatchUp(Grapevine peer) {
         LongAdder received = new LongAdder();
-        Transport transport = MeteredTransport.of(RSocketTransport.create(LinkLimits.DEFAULT, CLUSTER), received);
+        Transport transport = MeteredTransport.of(RSocketTransport.create(LinkLimits.defaults(), CLUSTER), received);
         Grapevine member = start(stored("member", peer).transport(transport));
         member.ready().block(PATIENCE);
         assertThat(map(member).snapshot().equals(map(peer).snapshot()))

@@ -20,7 +20,7 @@ class LaneSchedulerTest {
     private static final int BATCH = 64 << 10;
     private static final long MILLI = 1_000_000;
 
-    private final LaneScheduler scheduler = new LaneScheduler(LinkLimits.DEFAULT);
+    private final LaneScheduler scheduler = new LaneScheduler(LinkLimits.defaults());
     private final ArrayDeque<long[]> wire = new ArrayDeque<>();
     private long free;
     private long now;
@@ -66,7 +66,7 @@ class LaneSchedulerTest {
             for (Lane lane : Lane.values()) {
                 assertThat(bytes.get(lane) / sum)
                         .as("seed " + seed + " " + lane)
-                        .isCloseTo(LaneWeights.DEFAULT.of(lane) / 11.0, within(0.01));
+                        .isCloseTo(LaneWeights.defaults().of(lane) / 11.0, within(0.01));
             }
         }
     }
@@ -77,7 +77,7 @@ class LaneSchedulerTest {
             Map<Lane, Long> bytes = new LaneSchedulerTest().shareOfOneMegabyteASecond(longest);
             double sum = bytes.values().stream().mapToLong(Long::longValue).sum();
             for (Lane lane : Lane.values()) {
-                double fair = LaneWeights.DEFAULT.of(lane) / 11.0;
+                double fair = LaneWeights.defaults().of(lane) / 11.0;
                 assertThat(bytes.getOrDefault(lane, 0L) / sum)
                         .as("batches up to " + longest + ", " + lane)
                         .isBetween(0.8 * fair, 1.25 * fair);

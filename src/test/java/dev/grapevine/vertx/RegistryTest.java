@@ -98,7 +98,7 @@ class RegistryTest {
         start(SimulatedCluster.builder()
                 .members(20)
                 .seed(7)
-                .settings(NodeSettings.DEFAULT.withOverlay(overlay -> overlay.withMaxPeers(12)))
+                .settings(NodeSettings.defaults().withOverlay(overlay -> overlay.withMaxPeers(12)))
                 .start());
         cluster.advance(Duration.ofSeconds(30));
 

@@ -51,13 +51,7 @@ public record AntiEntropySettings(
         Duration readyGracePeriod,
         boolean readyWhenRefused) {
 
-    /**
-     * The default settings.
-     *
-     * @deprecated use {@link #defaults()}
-     */
-    @Deprecated(since = "0.4.0")
-    public static final AntiEntropySettings DEFAULT = new AntiEntropySettings(
+    private static final AntiEntropySettings DEFAULT = new AntiEntropySettings(
             256 << 10,
             16L << 20,
             Duration.ofSeconds(1),

@@ -53,13 +53,7 @@ public record DisseminationSettings(
     /** Bytes reserved in every message of a causal topic for its dependencies. */
     private static final int CAUSES_BYTES = 1024;
 
-    /**
-     * The default settings.
-     *
-     * @deprecated use {@link #defaults()}
-     */
-    @Deprecated(since = "0.4.0")
-    public static final DisseminationSettings DEFAULT = new DisseminationSettings(
+    private static final DisseminationSettings DEFAULT = new DisseminationSettings(
             4 << 20,
             16L << 20,
             Duration.ofSeconds(60),

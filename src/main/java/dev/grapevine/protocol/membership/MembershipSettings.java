@@ -47,13 +47,7 @@ public record MembershipSettings(
         Duration leaveTimeout,
         int maxMembers) {
 
-    /**
-     * The default settings.
-     *
-     * @deprecated use {@link #defaults()}
-     */
-    @Deprecated(since = "0.4.0")
-    public static final MembershipSettings DEFAULT = new MembershipSettings(
+    private static final MembershipSettings DEFAULT = new MembershipSettings(
             Duration.ofSeconds(1),
             Duration.ofMillis(400),
             3,

@@ -29,13 +29,7 @@ public record OverlaySettings(
         Duration linkIdle,
         ViewSettings views) {
 
-    /**
-     * The default settings.
-     *
-     * @deprecated use {@link #defaults()}
-     */
-    @Deprecated(since = "0.4.0")
-    public static final OverlaySettings DEFAULT = new OverlaySettings(
+    private static final OverlaySettings DEFAULT = new OverlaySettings(
             Duration.ofMillis(200),
             Duration.ofSeconds(10),
             32,

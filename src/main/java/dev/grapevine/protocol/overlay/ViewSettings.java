@@ -38,13 +38,7 @@ public record ViewSettings(
         Duration shuffleInterval,
         Duration renewInterval) {
 
-    /**
-     * The default settings.
-     *
-     * @deprecated use {@link #defaults()}
-     */
-    @Deprecated(since = "0.4.0")
-    public static final ViewSettings DEFAULT =
+    private static final ViewSettings DEFAULT =
             new ViewSettings(10, 60, 6, 3, 3, 4, Duration.ofSeconds(30), Duration.ofMinutes(5));
 
     /**

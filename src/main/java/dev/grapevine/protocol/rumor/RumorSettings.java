@@ -28,13 +28,7 @@ public record RumorSettings(
         long maxBytes,
         int maxKnown) {
 
-    /**
-     * The default settings.
-     *
-     * @deprecated use {@link #defaults()}
-     */
-    @Deprecated(since = "0.4.0")
-    public static final RumorSettings DEFAULT = new RumorSettings(
+    private static final RumorSettings DEFAULT = new RumorSettings(
             Strategy.TREES, 1, Duration.ofMillis(100), Duration.ofMillis(500), 4_096, 4L << 20, 65_536);
 
     /** The overhead accounted for each rumor in addition to its payload, in bytes. */

@@ -25,13 +25,7 @@ public record TuningSettings(boolean adaptive, long bytesPerSecond, long topicBy
      */
     public static final long LEAST_TOPIC_BYTES_PER_SECOND = 16 << 10;
 
-    /**
-     * The default settings.
-     *
-     * @deprecated use {@link #defaults()}
-     */
-    @Deprecated(since = "0.4.0")
-    public static final TuningSettings DEFAULT = new TuningSettings(true, 0, 0);
+    private static final TuningSettings DEFAULT = new TuningSettings(true, 0, 0);
 
     /**
      * Validates the budgets.

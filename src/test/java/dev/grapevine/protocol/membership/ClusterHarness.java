@@ -67,7 +67,7 @@ final class ClusterHarness {
     private final Set<Refinement> refinements;
 
     /** For members that start from now on. */
-    OverlaySettings overlaySettings = OverlaySettings.DEFAULT;
+    OverlaySettings overlaySettings = OverlaySettings.defaults();
 
     /** Whether everybody is linked to everybody from the start and for ever; nobody dials. */
     private boolean mesh;
@@ -75,7 +75,7 @@ final class ClusterHarness {
     private boolean wiring;
 
     ClusterHarness(long seed) {
-        this(seed, MembershipSettings.DEFAULT, Refinement.all());
+        this(seed, MembershipSettings.defaults(), Refinement.all());
     }
 
     ClusterHarness(long seed, MembershipSettings settings, Set<Refinement> refinements) {
@@ -95,7 +95,8 @@ final class ClusterHarness {
         private final Deque<Runnable> inbox = new ArrayDeque<>();
         private final Deque<Runnable> outbox = new ArrayDeque<>();
 
-        @Nullable JoinState joinState;
+        @Nullable
+        JoinState joinState;
 
         boolean running = true;
         boolean leaveConfirmed;

@@ -32,8 +32,8 @@ class GhostTest {
 
     private static ClusterHarness cluster(long seed) {
         ClusterHarness cluster =
-                new ClusterHarness(seed, MembershipSettings.DEFAULT.withDeadRetention(HORIZON), Refinement.all());
-        cluster.overlaySettings = OverlaySettings.DEFAULT.withLostRetention(HORIZON);
+                new ClusterHarness(seed, MembershipSettings.defaults().withDeadRetention(HORIZON), Refinement.all());
+        cluster.overlaySettings = OverlaySettings.defaults().withLostRetention(HORIZON);
         return cluster;
     }
 

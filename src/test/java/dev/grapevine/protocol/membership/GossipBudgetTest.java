@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class GossipBudgetTest {
 
     private static final MembershipSettings QUIET =
-            MembershipSettings.DEFAULT.withProbeInterval(Duration.ofHours(1)).withSyncInterval(Duration.ofHours(1));
+            MembershipSettings.defaults().withProbeInterval(Duration.ofHours(1)).withSyncInterval(Duration.ofHours(1));
     private static final int BYTES_PER_SECOND = 2_000;
     private static final int NEWCOMERS = 100;
 

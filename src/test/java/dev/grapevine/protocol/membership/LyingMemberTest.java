@@ -215,7 +215,7 @@ class LyingMemberTest {
 
     @Test
     void theMadeUpDeadTakeAnEighthOfTheTableAtMost() {
-        SwimScript script = new SwimScript(MembershipSettings.DEFAULT.withMaxMembers(160));
+        SwimScript script = new SwimScript(MembershipSettings.defaults().withMaxMembers(160));
         script.join();
         script.linkUp(two);
         for (int i = 0; i < 20; i++) {

@@ -50,7 +50,7 @@ public final class RumorRace {
 
     /** Without probes, so that news has nothing but gossip to travel on. */
     private static final MembershipSettings SETTINGS =
-            MembershipSettings.DEFAULT.withProbeInterval(Duration.ofHours(1)).withSyncInterval(Duration.ofHours(1));
+            MembershipSettings.defaults().withProbeInterval(Duration.ofHours(1)).withSyncInterval(Duration.ofHours(1));
 
     private static final long ROUND = SETTINGS.gossipInterval().toNanos();
     private static final long TICK = 50_000_000;

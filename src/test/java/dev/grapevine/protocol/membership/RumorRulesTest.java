@@ -347,7 +347,7 @@ class RumorRulesTest {
 
     @Test
     void whenTheTableIsFullTheOldestTombstoneGivesWayAndOtherwiseTheStrangerIsRejected() {
-        SwimScript script = new SwimScript(MembershipSettings.DEFAULT.withMaxMembers(4));
+        SwimScript script = new SwimScript(MembershipSettings.defaults().withMaxMembers(4));
         script.join();
         script.linkUp(two);
         script.gossip(two, dead(member(5), 0, two), dead(member(6), 0, two));

@@ -29,7 +29,7 @@ class SpreadLimitsTest {
 
     /** Without probes and comparisons news has nothing but gossip to travel on. */
     private static final MembershipSettings QUIET =
-            MembershipSettings.DEFAULT.withProbeInterval(Duration.ofHours(1)).withSyncInterval(Duration.ofHours(1));
+            MembershipSettings.defaults().withProbeInterval(Duration.ofHours(1)).withSyncInterval(Duration.ofHours(1));
 
     private static final long INTERVAL = QUIET.gossipInterval().toMillis();
 

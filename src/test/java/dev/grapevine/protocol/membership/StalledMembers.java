@@ -30,12 +30,12 @@ final class StalledMembers {
     /** Which protocol watches. */
     record Watch(String name, MembershipSettings settings, Set<Refinement> refinements) {
         /** As shipped. */
-        static final Watch GRAPEVINE = new Watch("Grapevine", MembershipSettings.DEFAULT, Refinement.all());
+        static final Watch GRAPEVINE = new Watch("Grapevine", MembershipSettings.defaults(), Refinement.all());
 
         /** The paper's baseline: alpha 5, beta 1. */
         static final Watch PLAIN_SWIM = new Watch(
                 "plain SWIM",
-                MembershipSettings.DEFAULT.withSuspicionMultiplier(5).withSuspicionMaxMultiplier(1),
+                MembershipSettings.defaults().withSuspicionMultiplier(5).withSuspicionMaxMultiplier(1),
                 Refinement.none());
     }
 

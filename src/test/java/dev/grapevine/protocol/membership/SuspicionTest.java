@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class SuspicionTest {
 
-    private static final MembershipSettings SETTINGS = MembershipSettings.DEFAULT;
+    private static final MembershipSettings SETTINGS = MembershipSettings.defaults();
     private static final long SECOND = 1_000_000_000L;
 
     private static Origin origin(int number) {

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 /** One core that a test talks to by hand: member 1 at epoch 10; others are made by number. */
 final class SwimScript {
 
-    static final MembershipSettings SETTINGS = MembershipSettings.DEFAULT;
+    static final MembershipSettings SETTINGS = MembershipSettings.defaults();
 
     final Member self = member(1);
     final SwimCore core;

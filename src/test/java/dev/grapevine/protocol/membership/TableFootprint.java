@@ -79,7 +79,7 @@ public final class TableFootprint {
                 .toList());
         Time now = new Time(1, 1);
         return bytesEach(cores, () -> {
-            SwimCore core = new SwimCore(self, MembershipSettings.DEFAULT, () -> true, new SplittableRandom(1), now);
+            SwimCore core = new SwimCore(self, MembershipSettings.defaults(), () -> true, new SplittableRandom(1), now);
             core.join(now, effect -> {});
             core.linkUp(peer, false, now, effect -> {});
             core.receive(peer.origin(), new MembershipFrame.SyncDigest(1 << 20, 1, List.of()), now, effect -> {});

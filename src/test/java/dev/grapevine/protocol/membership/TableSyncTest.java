@@ -49,7 +49,7 @@ class TableSyncTest {
         private final Time now = new Time(1, 1);
 
         SwimCore core(Member self, List<MemberRumor> table) {
-            SwimCore core = new SwimCore(self, MembershipSettings.DEFAULT, () -> true, new SplittableRandom(1), now);
+            SwimCore core = new SwimCore(self, MembershipSettings.defaults(), () -> true, new SplittableRandom(1), now);
             core.join(now, effect -> {});
             core.linkUp(FEEDER, false, now, effect -> {});
             // As a newcomer is told everything, so that nothing of it counts as news.

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class HyParViewPropertyTest {
 
     private static final ViewSettings SMALL =
-            ViewSettings.DEFAULT.withViews(3, 6).withWalks(4, 2);
+            ViewSettings.defaults().withViews(3, 6).withWalks(4, 2);
 
     /** Neighbours by what the cores told, which has to be what they say when asked. */
     private static final class Told implements SimulatedOverlay.Listener {

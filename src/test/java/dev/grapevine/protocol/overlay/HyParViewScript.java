@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 class HyParViewScript {
 
     static final ViewSettings SMALL =
-            ViewSettings.DEFAULT.withViews(2, 4).withWalks(3, 1).withRenewInterval(Duration.ofHours(1));
+            ViewSettings.defaults().withViews(2, 4).withWalks(3, 1).withRenewInterval(Duration.ofHours(1));
 
     final List<Effect> effects = new ArrayList<>();
     final List<Integer> older = new ArrayList<>();
@@ -37,7 +37,7 @@ class HyParViewScript {
     final HyParView views = new HyParView(
             member(0),
             settings(),
-            new DialBackoff(OverlaySettings.DEFAULT, random),
+            new DialBackoff(OverlaySettings.defaults(), random),
             new ViewContext() {
                 @Override
                 public Address addressOf(Origin member) {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class LostMembersTest {
 
     private final OverlayCore core =
-            new OverlayCore(member(5, 1, 5), new FakeCluster(), OverlaySettings.DEFAULT, new SplittableRandom(3));
+            new OverlayCore(member(5, 1, 5), new FakeCluster(), OverlaySettings.defaults(), new SplittableRandom(3));
     private final List<Effect> effects = new ArrayList<>();
     private long millis;
 

@@ -51,7 +51,7 @@ class OverlayCoreTest extends OverlayScript {
         Member joiner = new Member(new Origin(self.id(), 2), "joiner", self.address(), "", Map.of());
         Member younger = new Member(new Origin(larger.id(), 3), "younger", larger.address(), "", Map.of());
         OverlayCore overlay =
-                new OverlayCore(joiner, new FakeCluster(), OverlaySettings.DEFAULT, new SplittableRandom(3));
+                new OverlayCore(joiner, new FakeCluster(), OverlaySettings.defaults(), new SplittableRandom(3));
         overlay.join(List.of(), false, now(), effect -> {});
         overlay.memberChanged(smaller, MemberStatus.ALIVE, now());
         overlay.memberChanged(younger, MemberStatus.ALIVE, now());

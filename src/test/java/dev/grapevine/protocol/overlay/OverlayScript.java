@@ -29,7 +29,7 @@ abstract class OverlayScript {
     final Member larger = member(8);
     final List<Effect> effects = new ArrayList<>();
     final FakeCluster clusterView = new FakeCluster();
-    final OverlayCore core = new OverlayCore(self, clusterView, OverlaySettings.DEFAULT, new SplittableRandom(3));
+    final OverlayCore core = new OverlayCore(self, clusterView, OverlaySettings.defaults(), new SplittableRandom(3));
     long millis;
 
     static Member member(int number) {

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 class PartialViewTest {
 
     private static final OverlaySettings SMALL =
-            OverlaySettings.DEFAULT.withMaxPeers(16).withViews(views -> views.withViews(2, 6));
+            OverlaySettings.defaults().withMaxPeers(16).withViews(views -> views.withViews(2, 6));
 
     private final List<Effect> effects = new ArrayList<>();
     private final OverlayCore core = new OverlayCore(member(100), new FakeCluster(), SMALL, new SplittableRandom(5));

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class SimulatedOverlay {
 
     /** A cycle of the paper: each member redraws its passive view once. */
-    public static final Duration CYCLE = ViewSettings.DEFAULT.shuffleInterval();
+    public static final Duration CYCLE = ViewSettings.defaults().shuffleInterval();
 
     private static final long TICK_NANOS = 1_000_000_000L;
 
@@ -55,7 +55,7 @@ public final class SimulatedOverlay {
             this.number = number;
             this.origin = new Origin(new MemberId(0, number), 1);
             SplittableRandom own = random.split();
-            this.views = new HyParView(origin, settings, new DialBackoff(OverlaySettings.DEFAULT, own), this, own);
+            this.views = new HyParView(origin, settings, new DialBackoff(OverlaySettings.defaults(), own), this, own);
         }
 
         @Override
@@ -289,7 +289,7 @@ public final class SimulatedOverlay {
         long usedAt = Math.max(node.links.get(other.number), other.links.getOrDefault(node.number, 0L));
         return node.views.size() > 0
                 && !node.views.needs(other.origin)
-                && clock() - usedAt >= OverlaySettings.DEFAULT.linkIdle().toNanos();
+                && clock() - usedAt >= OverlaySettings.defaults().linkIdle().toNanos();
     }
 
     /**

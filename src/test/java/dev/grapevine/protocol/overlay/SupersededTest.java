@@ -28,7 +28,7 @@ class SupersededTest {
 
     private final Member other = member(2);
     private final OverlayCore core =
-            new OverlayCore(member(5), new FakeCluster(), OverlaySettings.DEFAULT, new SplittableRandom(3));
+            new OverlayCore(member(5), new FakeCluster(), OverlaySettings.defaults(), new SplittableRandom(3));
     private final List<Effect> effects = new ArrayList<>();
     private long millis;
 

@@ -50,7 +50,7 @@ class StrategyTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Age(-1))
                 .withMessage("margin must be between 0 and 128, but was -1");
-        RumorSettings defaults = RumorSettings.DEFAULT;
+        RumorSettings defaults = RumorSettings.defaults();
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> defaults.withFanout(17))
                 .withMessageContaining("fanout");

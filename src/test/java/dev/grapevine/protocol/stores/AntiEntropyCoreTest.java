@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 
 class AntiEntropyCoreTest {
 
-    private final Fixture at = new Fixture(AntiEntropySettings.DEFAULT);
+    private final Fixture at = new Fixture(AntiEntropySettings.defaults());
 
     @Test
     void aFrameIsReportedAsOneChangeEffectWithoutItsDuplicates() {
@@ -159,7 +159,7 @@ class AntiEntropyCoreTest {
         assertThat(at.linkUp(PEER))
                 .containsExactly(new Effect.Send(PEER, Lane.DATA, tells(Map.of(SELF, 1L))), inventory);
 
-        Fixture other = new Fixture(AntiEntropySettings.DEFAULT);
+        Fixture other = new Fixture(AntiEntropySettings.defaults());
         assertThat(other.linkUp(PEER)).containsExactly(inventory);
         assertThat(other.receive(PEER, tells(Map.of(PEER, 3L))))
                 .containsExactly(new Effect.Send(PEER, Lane.BULK, asks(Map.of())));
@@ -226,7 +226,7 @@ class AntiEntropyCoreTest {
         at.pass(Duration.ofMillis(50));
         assertThat(at.tick()).containsExactly(new Effect.Send(THIRD, Lane.BULK, asks(Map.of(PEER, 2L))));
 
-        Fixture other = new Fixture(AntiEntropySettings.DEFAULT);
+        Fixture other = new Fixture(AntiEntropySettings.defaults());
         other.receive(PEER, put(PEER, 1, 0, "k", "a"));
         other.receive(THIRD, tells(Map.of(PEER, 2L)));
         other.receive(PEER, put(PEER, 2, 0, "k", "b"));
@@ -290,7 +290,7 @@ class AntiEntropyCoreTest {
 
     @Test
     void theContentHashIsThatOfTheContentWhateverTheOrder() {
-        Fixture other = new Fixture(AntiEntropySettings.DEFAULT);
+        Fixture other = new Fixture(AntiEntropySettings.defaults());
         Operation a = put(PEER, 1, 0, "k", "a");
         Operation b = put(THIRD, 1, 1, "k", "b");
         at.receive(PEER, a, b);

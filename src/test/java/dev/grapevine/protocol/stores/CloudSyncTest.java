@@ -44,7 +44,8 @@ class CloudSyncTest {
     @BeforeEach
     void start() {
         for (int i = 0; i < 2; i++) {
-            cores[i] = new StoreStack(IDS[i], clusters[i], AntiEntropySettings.DEFAULT, new SplittableRandom(i), now);
+            cores[i] =
+                    new StoreStack(IDS[i], clusters[i], AntiEntropySettings.defaults(), new SplittableRandom(i), now);
         }
     }
 

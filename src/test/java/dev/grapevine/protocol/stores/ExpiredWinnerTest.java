@@ -33,7 +33,7 @@ class ExpiredWinnerTest {
     private static final Operation WINNER = put(new Dot(PEER, 1), 1, 10_000);
     private static final Operation REMOVAL = Fixture.removal(PEER, 2, 2, "k", WINNER.dot());
 
-    private final Fixture at = new Fixture(AntiEntropySettings.DEFAULT);
+    private final Fixture at = new Fixture(AntiEntropySettings.defaults());
 
     private static Operation put(Dot dot, long millis, long timeToLive) {
         Bytes value = new TypedValue(TypedValue.EXPIRING_MAP, false, timeToLive, bytes("v")).toBytes();

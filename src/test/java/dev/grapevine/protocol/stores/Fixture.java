@@ -65,7 +65,7 @@ public final class Fixture {
     }
 
     static AntiEntropySettings settings(long logBytes, int chunkBytes, int cloudDots, int maxStores) {
-        AntiEntropySettings d = AntiEntropySettings.DEFAULT;
+        AntiEntropySettings d = AntiEntropySettings.defaults();
         return new AntiEntropySettings(
                 d.maxEntryBytes(),
                 logBytes,

@@ -102,7 +102,7 @@ class IdleStoresTest {
     }
 
     private CoreNetwork idleNetwork() {
-        CoreNetwork network = new CoreNetwork(2, AntiEntropySettings.DEFAULT, new SplittableRandom(1));
+        CoreNetwork network = new CoreNetwork(2, AntiEntropySettings.defaults(), new SplittableRandom(1));
         network.linkAll();
         for (int i = 0; i < STORES; i++) {
             network.write(0, "s" + i, "k", "v");
@@ -113,7 +113,7 @@ class IdleStoresTest {
     }
 
     private Fixture idleMember() {
-        Fixture at = new Fixture(AntiEntropySettings.DEFAULT);
+        Fixture at = new Fixture(AntiEntropySettings.defaults());
         List.of("a", "b", "c").forEach(store -> at.core.write(store, bytes("k"), bytes("v"), at.now, effect -> {}));
         at.linkUp(PEER);
         at.receive(PEER, new Inventory(InventoryQuery.FIRST, null, false, 2, List.of()));

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 class OriginLimitTest {
 
-    private final Fixture at = new Fixture(AntiEntropySettings.DEFAULT);
+    private final Fixture at = new Fixture(AntiEntropySettings.defaults());
 
     @Test
     void inventedOriginsStopAtTheLimitAndTheDigestStillFitsAFrame() {

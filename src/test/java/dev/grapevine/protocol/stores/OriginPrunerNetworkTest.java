@@ -27,7 +27,7 @@ class OriginPrunerNetworkTest {
         for (long seed = 0; seed < SEEDS; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             boolean small = random.nextBoolean();
-            AntiEntropySettings settings = small ? Fixture.settings(600, 300, 100, 10) : AntiEntropySettings.DEFAULT;
+            AntiEntropySettings settings = small ? Fixture.settings(600, 300, 100, 10) : AntiEntropySettings.defaults();
             CoreNetwork net = new CoreNetwork(3 + random.nextInt(3), settings, FEW, random.split());
             Map<String, String> expected = new TreeMap<>();
             net.linkAll();
@@ -78,7 +78,7 @@ class OriginPrunerNetworkTest {
     @Test
     void whoWasCutOffWhileManyCameAndWentBringsWhatItWroteAndNothingThatWasRemoved() {
         for (long seed = 0; seed < SEEDS; seed++) {
-            CoreNetwork net = new CoreNetwork(4, AntiEntropySettings.DEFAULT, FEW, new SplittableRandom(seed));
+            CoreNetwork net = new CoreNetwork(4, AntiEntropySettings.defaults(), FEW, new SplittableRandom(seed));
             net.linkAll();
             for (int i = 0; i < 8; i++) {
                 net.write(i % 4, "old" + i, "v");
@@ -120,7 +120,7 @@ class OriginPrunerNetworkTest {
 
     @Test
     void aMemberWhoseClockIsBehindThoseOfTheForgottenWritesAllTheSame() {
-        CoreNetwork net = new CoreNetwork(4, AntiEntropySettings.DEFAULT, FEW, new SplittableRandom(3));
+        CoreNetwork net = new CoreNetwork(4, AntiEntropySettings.defaults(), FEW, new SplittableRandom(3));
         net.linkAll();
         for (int i = 0; i < 60; i++) {
             net.restart(i % 4);
@@ -150,7 +150,7 @@ class OriginPrunerNetworkTest {
     @Test
     void whoAgreesIsComparedWithAHashHoweverManyAreNamed() {
         CoreNetwork net = new CoreNetwork(
-                3, AntiEntropySettings.DEFAULT, new OriginPruner.Limits(80, 40), new SplittableRandom(4));
+                3, AntiEntropySettings.defaults(), new OriginPruner.Limits(80, 40), new SplittableRandom(4));
         net.linkAll();
         for (int i = 0; i < 100; i++) {
             net.restart(i % 3);

@@ -43,7 +43,7 @@ class RangeExchangeTest {
     /** Keeps nothing to hand on. */
     private final Fixture peer = new Fixture(settings(0, 64 << 10, 100, 10));
 
-    private final Fixture away = new Fixture(AntiEntropySettings.DEFAULT);
+    private final Fixture away = new Fixture(AntiEntropySettings.defaults());
 
     /** Both hold the same, then the peer applies more. */
     private List<Effect> offer(int size) {

@@ -22,7 +22,7 @@ class ReplicaNetworkTest {
     void afterLossDuplicationReorderingPartitionsAndRestartsAllReplicasAreEqualByTheDeadline() {
         long transfers = 0;
         for (long seed = 0; seed < TestScale.seeds(400); seed++) {
-            transfers += heals(seed, AntiEntropySettings.DEFAULT);
+            transfers += heals(seed, AntiEntropySettings.defaults());
         }
         assertThat(transfers).isLessThan(TestScale.seeds(400));
     }
@@ -48,7 +48,7 @@ class ReplicaNetworkTest {
     @Tag("full")
     void storesThatForgetMembersInTheMidstOfItConvergeTheSame() {
         for (long seed = 3000; seed < 3000 + TestScale.seeds(100); seed++) {
-            heals(seed, AntiEntropySettings.DEFAULT, new OriginPruner.Limits(6, 3));
+            heals(seed, AntiEntropySettings.defaults(), new OriginPruner.Limits(6, 3));
         }
     }
 
@@ -144,7 +144,7 @@ class ReplicaNetworkTest {
 
     @Test
     void aMemberThatRestartsEmptyIsFilledAgainWithItsOwnFormerWrites() {
-        CoreNetwork net = new CoreNetwork(3, AntiEntropySettings.DEFAULT, new SplittableRandom(5));
+        CoreNetwork net = new CoreNetwork(3, AntiEntropySettings.defaults(), new SplittableRandom(5));
         net.linkAll();
         net.write(0, "mine", "v");
         net.write(1, "yours", "v");
@@ -158,7 +158,7 @@ class ReplicaNetworkTest {
 
     @Test
     void anOperationBehindAHoleThatItsDeadOriginLeftStillReachesEverybody() {
-        CoreNetwork net = new CoreNetwork(3, AntiEntropySettings.DEFAULT, new SplittableRandom(5));
+        CoreNetwork net = new CoreNetwork(3, AntiEntropySettings.defaults(), new SplittableRandom(5));
         net.write(0, "lost", "v");
         net.link(0, 1);
         net.loss = 1;
@@ -182,7 +182,7 @@ class ReplicaNetworkTest {
     void inALosslessFullMeshEachOperationCrossesEachLinkOnce() {
         int n = 15;
         int each = 100;
-        CoreNetwork net = new CoreNetwork(n, AntiEntropySettings.DEFAULT, new SplittableRandom(7));
+        CoreNetwork net = new CoreNetwork(n, AntiEntropySettings.defaults(), new SplittableRandom(7));
         net.linkAll();
         net.run(1000);
         long linkUpFrames = net.framesSent;
@@ -203,7 +203,7 @@ class ReplicaNetworkTest {
 
     @Test
     void afterAPartitionHealsNobodyIsSentTheSameFromAllSides() {
-        CoreNetwork net = new CoreNetwork(6, AntiEntropySettings.DEFAULT, new SplittableRandom(9));
+        CoreNetwork net = new CoreNetwork(6, AntiEntropySettings.defaults(), new SplittableRandom(9));
         for (int a = 0; a < 3; a++) {
             for (int b = 0; b < a; b++) {
                 net.link(a, b);

@@ -32,7 +32,7 @@ class RestoredExpiryTest {
     private static final String SESSIONS = TypedValue.store("sessions");
     private static final Bytes VALUE = new TypedValue(TypedValue.EXPIRING_MAP, false, 10_000, bytes("v")).toBytes();
 
-    private final Fixture at = new Fixture(AntiEntropySettings.DEFAULT);
+    private final Fixture at = new Fixture(AntiEntropySettings.defaults());
 
     @BeforeEach
     void restoreAnExpiredEntry() {

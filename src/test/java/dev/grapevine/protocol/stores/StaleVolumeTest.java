@@ -36,7 +36,8 @@ class StaleVolumeTest {
     private int jobs;
 
     private static CoreNetwork network(OriginPruner.Limits limits, long seed) {
-        CoreNetwork network = new CoreNetwork(MEMBERS, AntiEntropySettings.DEFAULT, limits, new SplittableRandom(seed));
+        CoreNetwork network =
+                new CoreNetwork(MEMBERS, AntiEntropySettings.defaults(), limits, new SplittableRandom(seed));
         network.maxLatencyMillis = 1; // links keep the order
         network.linkAll();
         network.run(1500);

@@ -106,7 +106,7 @@ class StateTransferTest {
 
     /** Hands a state over to an empty member, in more than one chunk, each of which is small enough and acceptable. */
     private static void copy(Fixture from, int maxChunk) {
-        Fixture to = new Fixture(AntiEntropySettings.DEFAULT);
+        Fixture to = new Fixture(AntiEntropySettings.defaults());
         to.linkUp(PEER);
         to.receive(PEER, new StoreDigest(STORE, context(1), false));
         List<StateChunk> chunks = new ArrayList<>();
@@ -257,7 +257,7 @@ class StateTransferTest {
         for (int i = 0; i < count; i++) {
             from.receive(PEER, put(PEER, i + 1, 0, "k" + i, "v"));
         }
-        Fixture to = new Fixture(AntiEntropySettings.DEFAULT);
+        Fixture to = new Fixture(AntiEntropySettings.defaults());
         to.linkUp(PEER);
         to.write("mine", "1");
         to.pass(Duration.ofMillis(100));
@@ -354,7 +354,7 @@ class StateTransferTest {
     @Test
     void aRemovalWhileAMemberWasAwayIsNotUndoneByItsReturn() {
         receiver.receive(PEER, put(PEER, 1, 0, "k", "v"));
-        Fixture away = new Fixture(AntiEntropySettings.DEFAULT);
+        Fixture away = new Fixture(AntiEntropySettings.defaults());
         away.receive(PEER, put(PEER, 1, 0, "k", "v"));
         receiver.receive(PEER, removal(PEER, 2, 5, "k", new Dot(PEER, 1)));
         // The member that was away hands on what it holds.

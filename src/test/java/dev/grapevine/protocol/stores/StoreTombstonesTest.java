@@ -19,7 +19,7 @@ class StoreTombstonesTest {
     private static final int MORE_THAN_ARE_REMEMBERED = 800;
 
     private static CoreNetwork network(int size, int seed) {
-        CoreNetwork network = new CoreNetwork(size, AntiEntropySettings.DEFAULT, FEW, new SplittableRandom(seed));
+        CoreNetwork network = new CoreNetwork(size, AntiEntropySettings.defaults(), FEW, new SplittableRandom(seed));
         network.linkAll();
         network.run(1500);
         return network;

@@ -24,7 +24,7 @@ class DisseminationSettingsTest {
 
     @Test
     void whatOthersPublishedIsRetainedForSomeTime() {
-        assertThatThrownBy(() -> DisseminationSettings.DEFAULT.withRetainedAge(Duration.ZERO))
+        assertThatThrownBy(() -> DisseminationSettings.defaults().withRetainedAge(Duration.ZERO))
                 .hasMessageContaining("retainedAge");
     }
 

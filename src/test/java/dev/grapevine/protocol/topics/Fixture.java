@@ -42,7 +42,7 @@ public final class Fixture {
     private long nanos = -5_000_000_000L; // the beginning of the clock means nothing, so it may be negative
 
     public Fixture() {
-        this(DisseminationSettings.DEFAULT);
+        this(DisseminationSettings.defaults());
     }
 
     public Fixture(DisseminationSettings settings) {
@@ -112,7 +112,7 @@ public final class Fixture {
     /** The defaults with other bounds of memory. */
     public static DisseminationSettings bounds(
             long retainedBytes, int reorderMessages, long reorderBytes, int maxStreams) {
-        DisseminationSettings base = DisseminationSettings.DEFAULT;
+        DisseminationSettings base = DisseminationSettings.defaults();
         return new DisseminationSettings(
                 base.maxPayloadBytes(),
                 retainedBytes,

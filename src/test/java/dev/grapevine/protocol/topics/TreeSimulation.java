@@ -72,7 +72,7 @@ public final class TreeSimulation {
         this.random = new SplittableRandom(seed);
         this.distances = distances;
         this.measured = measured;
-        ViewSettings views = ViewSettings.DEFAULT.withViews(degree, 6 * degree);
+        ViewSettings views = ViewSettings.defaults().withViews(degree, 6 * degree);
         this.overlay = new SimulatedOverlay(seed, views, true, new Links());
         overlay.joinOneByOne(members);
         overlay.cycle();
@@ -245,7 +245,7 @@ public final class TreeSimulation {
             this.core = new DisseminationCore(
                     origin,
                     new FakeCluster(peer -> nodes.get(numberOf(peer)).isAlive),
-                    DisseminationSettings.DEFAULT,
+                    DisseminationSettings.defaults(),
                     new SplittableRandom(random.nextLong()),
                     () -> 0);
             core.partial(true, time(), effects::add);

@@ -31,7 +31,7 @@ class TuningCoreTest {
     }
 
     private static TuningCore budget(long bytesPerSecond) {
-        return core(TuningSettings.DEFAULT.withBytesPerSecond(bytesPerSecond));
+        return core(TuningSettings.defaults().withBytesPerSecond(bytesPerSecond));
     }
 
     private Tuning look(TuningCore core, Pace membership) {
@@ -50,7 +50,7 @@ class TuningCoreTest {
 
     @Test
     void asLongAsNothingIsMeasuredItGoesAsItIsSetAndThatIsToldOnce() {
-        TuningCore core = core(TuningSettings.DEFAULT);
+        TuningCore core = core(TuningSettings.defaults());
         Tuning first = look(core, MEMBERSHIP);
         assertThat(first).isEqualTo(new Tuning(8, 0, Duration.ZERO, 0, MEMBERSHIP, WRITES, TOPICS));
         lookAfter(30, core);
@@ -59,7 +59,7 @@ class TuningCoreTest {
 
     @Test
     void whereAPartIsLostTheFanoutRisesByAsMuchAndFallsWhenItIsOver() {
-        TuningCore core = core(TuningSettings.DEFAULT);
+        TuningCore core = core(TuningSettings.defaults());
         look(core, MEMBERSHIP);
         answers(core, 12, 8);
         Tuning lossy = lookAfter(5, core);
@@ -76,7 +76,7 @@ class TuningCoreTest {
 
     @Test
     void fewAnswersTellNothingAndLittleLossChangesNothing() {
-        TuningCore core = core(TuningSettings.DEFAULT);
+        TuningCore core = core(TuningSettings.defaults());
         answers(core, 5, 4);
         assertThat(lookAfter(5, core).membership()).isEqualTo(MEMBERSHIP);
         for (int i = 0; i < 20; i++) {
@@ -87,7 +87,7 @@ class TuningCoreTest {
 
     @Test
     void whatIsMoreThanHalfLostIsNotMadeUpFor() {
-        TuningCore core = core(TuningSettings.DEFAULT);
+        TuningCore core = core(TuningSettings.defaults());
         answers(core, 1, 39);
         assertThat(lookAfter(5, core).membership().fanout()).isEqualTo(6);
         answers(core, 1, 39);
@@ -99,7 +99,7 @@ class TuningCoreTest {
 
     @Test
     void aRoundLastsAsLongAsAnAnswerTakesAndSaysAsMuchMore() {
-        TuningCore core = core(TuningSettings.DEFAULT);
+        TuningCore core = core(TuningSettings.defaults());
         for (int i = 0; i < 100; i++) {
             core.roundTrip(400_000_000);
         }
@@ -113,7 +113,7 @@ class TuningCoreTest {
 
     @Test
     void anUnsteadyRoundTripCountsWithFourTimesItsDeviation() {
-        TuningCore core = core(TuningSettings.DEFAULT);
+        TuningCore core = core(TuningSettings.defaults());
         for (int i = 0; i < 200; i++) {
             core.roundTrip(i % 2 == 0 ? 50_000_000 : 150_000_000);
         }
@@ -175,7 +175,7 @@ class TuningCoreTest {
 
     @Test
     void anotherSizeIsSeenAtOnce() {
-        TuningCore core = core(TuningSettings.DEFAULT);
+        TuningCore core = core(TuningSettings.defaults());
         look(core, MEMBERSHIP);
         Pace larger = new Pace(5, Duration.ofMillis(200), 16 << 10, 0, Set.of(Reason.SIZE));
         assertThat(look(core, larger).membership()).isEqualTo(larger);
@@ -184,7 +184,7 @@ class TuningCoreTest {
 
     @Test
     void anIntervalThatFlickersByLessThanAQuarterIsNoChange() {
-        TuningCore core = core(TuningSettings.DEFAULT);
+        TuningCore core = core(TuningSettings.defaults());
         for (int i = 0; i < 100; i++) {
             core.roundTrip(400_000_000);
         }
@@ -213,7 +213,7 @@ class TuningCoreTest {
 
     @Test
     void theMoreIsLostTheSoonerTopicsTellAndAskAgain() {
-        TuningCore core = core(TuningSettings.DEFAULT);
+        TuningCore core = core(TuningSettings.defaults());
         look(core, MEMBERSHIP);
         answers(core, 16, 4);
         TopicPace lossy = lookAfter(5, core).topics();
@@ -233,7 +233,7 @@ class TuningCoreTest {
 
     @Test
     void topicsAskNothingAgainBeforeAnAnswerCanHaveCome() {
-        TuningCore core = core(TuningSettings.DEFAULT);
+        TuningCore core = core(TuningSettings.defaults());
         for (int i = 0; i < 100; i++) {
             core.roundTrip(400_000_000);
         }
@@ -250,7 +250,7 @@ class TuningCoreTest {
     }
 
     private TopicPace topics(int links, long roundTripMillis, long budget) {
-        TuningCore core = core(TuningSettings.DEFAULT.withTopicBytesPerSecond(budget));
+        TuningCore core = core(TuningSettings.defaults().withTopicBytesPerSecond(budget));
         for (int i = 0; i < 100 && roundTripMillis > 0; i++) {
             core.roundTrip(roundTripMillis * 1_000_000);
         }
@@ -288,7 +288,7 @@ class TuningCoreTest {
         for (long seed = 0; seed < 2_000; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             long budget = random.nextBoolean() ? 0 : 16_384 + random.nextLong(1L << random.nextInt(1, 30));
-            TuningCore core = core(TuningSettings.DEFAULT.withTopicBytesPerSecond(budget));
+            TuningCore core = core(TuningSettings.defaults().withTopicBytesPerSecond(budget));
             answers(core, random.nextInt(50), random.nextInt(50));
             for (int i = random.nextInt(20); i > 0; i--) {
                 core.roundTrip(random.nextLong(1, 8_000_000_000L));

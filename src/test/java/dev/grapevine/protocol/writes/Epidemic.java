@@ -98,7 +98,7 @@ public final class Epidemic {
      * @return the settings
      */
     public static RumorSettings everyCycle(Strategy strategy, int fanout) {
-        RumorSettings defaults = RumorSettings.DEFAULT;
+        RumorSettings defaults = RumorSettings.defaults();
         return defaults.withStrategy(strategy).withFanout(fanout).withRestInterval(defaults.interval());
     }
 

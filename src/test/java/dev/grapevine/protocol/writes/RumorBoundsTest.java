@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 class RumorBoundsTest {
 
     private static final RumorSettings SMALL =
-            RumorSettings.DEFAULT.withMaxRumors(3).withMaxBytes(1_000).withMaxKnown(2);
+            RumorSettings.defaults().withMaxRumors(3).withMaxBytes(1_000).withMaxKnown(2);
 
     private static void assertRejected(List<Object> done, RejectReason reason) {
         assertThat(done).singleElement().isInstanceOfSatisfying(Effect.Rejected.class, rejected -> {

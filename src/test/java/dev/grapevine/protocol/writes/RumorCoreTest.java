@@ -46,7 +46,8 @@ class RumorCoreTest {
 
     @Test
     void whoPushesTellsThoseItCallsAndAsksForNothing() {
-        RumorScript script = new RumorScript(Strategy.PUSH, RumorSettings.DEFAULT.withFanout(2));
+        RumorScript script =
+                new RumorScript(Strategy.PUSH, RumorSettings.defaults().withFanout(2));
         script.begin("a");
         assertThat(script.round(ANN, BEN, CAT))
                 .containsExactly(new Sent(ANN, push("a", 1)), new Sent(BEN, push("a", 1)));
@@ -235,8 +236,9 @@ class RumorCoreTest {
 
     @Test
     void aBlindCounterCountsContactsAndNotRounds() {
-        RumorScript script =
-                new RumorScript(counter(Direction.PUSH, 4, Judgement.BLIND), RumorSettings.DEFAULT.withFanout(2));
+        RumorScript script = new RumorScript(
+                counter(Direction.PUSH, 4, Judgement.BLIND),
+                RumorSettings.defaults().withFanout(2));
         script.begin("a");
         assertThat(script.round(ANN, BEN)).hasSize(2);
         assertThat(script.round(ANN, BEN)).hasSize(2);

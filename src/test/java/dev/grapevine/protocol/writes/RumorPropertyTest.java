@@ -71,7 +71,7 @@ class RumorPropertyTest {
 
     private static void babble(SplittableRandom random) {
         RumorSettings bounds =
-                RumorSettings.DEFAULT.withMaxRumors(20).withMaxBytes(8_000).withMaxKnown(50);
+                RumorSettings.defaults().withMaxRumors(20).withMaxBytes(8_000).withMaxKnown(50);
         RumorScript script = new RumorScript(strategy(random), bounds);
         for (int i = 0; i < 300; i++) {
             Origin peer = random.nextBoolean() ? RumorScript.ANN : RumorScript.BEN;
@@ -117,7 +117,7 @@ class RumorPropertyTest {
     private static final class Network {
         static final int RUMORS = 10;
 
-        private static final long ROUND = RumorSettings.DEFAULT.interval().toNanos();
+        private static final long ROUND = RumorSettings.defaults().interval().toNanos();
 
         private record Task(long at, int serial, Runnable action) {}
 
@@ -191,7 +191,7 @@ class RumorPropertyTest {
                 this.index = index;
                 this.n = n;
                 this.core = new RumorCore(
-                        RumorSettings.DEFAULT.withStrategy(strategy).withFanout(fanout),
+                        RumorSettings.defaults().withStrategy(strategy).withFanout(fanout),
                         this,
                         this::heard,
                         random,

@@ -83,7 +83,7 @@ final class RumorScript {
     }
 
     RumorScript(Strategy strategy) {
-        this(strategy, RumorSettings.DEFAULT);
+        this(strategy, RumorSettings.defaults());
     }
 
     /** How many members there are. */

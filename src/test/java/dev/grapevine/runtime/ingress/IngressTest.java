@@ -46,7 +46,8 @@ class IngressTest {
 
     private final CommandQueue commands = new CommandQueue();
     private final List<Input> accepted = new ArrayList<>();
-    private final Ingress submissions = new Ingress(2, 10, commands, NodeSettings.DEFAULT, on(Schedulers.immediate()));
+    private final Ingress submissions =
+            new Ingress(2, 10, commands, NodeSettings.defaults(), on(Schedulers.immediate()));
     private boolean room = true;
     private final AdmissionController admission =
             new AdmissionController((priority, isLarge) -> room, Schedulers.immediate());
@@ -72,7 +73,7 @@ class IngressTest {
             }
         };
         Turns turns = new Turns();
-        Ingress ingress = new Ingress(flows, 1 << 20, commands, NodeSettings.DEFAULT, on(turns));
+        Ingress ingress = new Ingress(flows, 1 << 20, commands, NodeSettings.defaults(), on(turns));
         AdmissionController controller = new AdmissionController(exhausted, turns);
         ingress.open(controller);
         IntStream.range(0, flows).forEach(i -> ingress.publish("a." + i, Priority.NORMAL, PAYLOAD, false)
@@ -136,7 +137,7 @@ class IngressTest {
 
         AdmissionController park(int flows) {
             Turns turns = new Turns();
-            Ingress ingress = new Ingress(flows, 1 << 20, commands, NodeSettings.DEFAULT, on(turns));
+            Ingress ingress = new Ingress(flows, 1 << 20, commands, NodeSettings.defaults(), on(turns));
             AdmissionController controller = new AdmissionController(this, turns);
             commands.flux().subscribe(input -> published.add(((Input.Publish) input).topic()));
             ingress.open(controller);
@@ -176,7 +177,7 @@ class IngressTest {
         Scheduler threads = Schedulers.newParallel("answers", 4);
         Scheduler node = Schedulers.newSingle("node");
         try {
-            Ingress early = new Ingress(1000, 1 << 20, commands, NodeSettings.DEFAULT, on(threads));
+            Ingress early = new Ingress(1000, 1 << 20, commands, NodeSettings.defaults(), on(threads));
             List<Mono<Void>> calls = new ArrayList<>();
             for (int i = 0; i < 1000; i++) {
                 Mono<Void> call = early.publish("t", Priority.NORMAL, Bytes.utf8(String.valueOf(i)), false)
@@ -283,7 +284,8 @@ class IngressTest {
     @Test
     void callsOnTheNodesThreadCountUntilTheirEndIsTold() {
         List<Runnable> answers = new ArrayList<>();
-        Ingress counted = new Ingress(2, 10, commands, NodeSettings.DEFAULT, on(Schedulers.fromExecutor(answers::add)));
+        Ingress counted =
+                new Ingress(2, 10, commands, NodeSettings.defaults(), on(Schedulers.fromExecutor(answers::add)));
         commands.flux().subscribe(accepted::add);
         counted.open(admission);
         counted.publish("t", Priority.NORMAL, PAYLOAD, false).subscribe();
@@ -305,7 +307,7 @@ class IngressTest {
             own.schedule(task);
         });
         try {
-            Ingress counted = new Ingress(2, 10, commands, NodeSettings.DEFAULT, on(counting));
+            Ingress counted = new Ingress(2, 10, commands, NodeSettings.defaults(), on(counting));
             commands.flux().subscribe(accepted::add);
             node.schedule(() -> counted.open(new AdmissionController((priority, isLarge) -> true, node)));
             // Only the node knows whether there may be a stream of that name, which the first has to ask.
@@ -426,7 +428,7 @@ class IngressTest {
     void aSourceThatRunsBesideTheNodeLosesNothingAndKeepsItsOrder() {
         Scheduler source = Schedulers.newSingle("source");
         Scheduler node = Schedulers.newSingle("node");
-        Ingress real = new Ingress(1, 1 << 20, commands, NodeSettings.DEFAULT, on(source));
+        Ingress real = new Ingress(1, 1 << 20, commands, NodeSettings.defaults(), on(source));
         real.open(new AdmissionController((priority, isLarge) -> true, node));
         AtomicInteger next = new AtomicInteger();
         AtomicInteger wrong = new AtomicInteger();
@@ -526,7 +528,7 @@ class IngressTest {
         private final AtomicBoolean gone = new AtomicBoolean();
         private final AtomicReference<Runnable> afterTask = new AtomicReference<>(() -> {});
         private final Ingress submissions =
-                new Ingress(1000, 1 << 20, core, NodeSettings.DEFAULT, on(Schedulers.immediate()));
+                new Ingress(1000, 1 << 20, core, NodeSettings.defaults(), on(Schedulers.immediate()));
 
         private final AdmissionController controller;
         private boolean roomForLarge = true;
@@ -906,7 +908,7 @@ class IngressTest {
                             ((Input.Publish) input).payloads().size()));
             Scheduler node = Schedulers.newSingle("node");
             Scheduler answers = Schedulers.newSingle("answers");
-            Ingress real = new Ingress(1000, 1 << 20, core, NodeSettings.DEFAULT, on(answers));
+            Ingress real = new Ingress(1000, 1 << 20, core, NodeSettings.defaults(), on(answers));
             CountDownLatch open = new CountDownLatch(1);
             node.schedule(() -> {
                 real.open(new AdmissionController((priority, isLarge) -> true, node));

@@ -46,7 +46,7 @@ class PublishQueueTest {
             65_536,
             64 << 20,
             commands,
-            NodeSettings.DEFAULT,
+            NodeSettings.defaults(),
             new Environment(answers, answers, answers, () -> 0, () -> 0, new SplittableRandom(1)));
     private final AdmissionController.Room gate = new AdmissionController.Room() {
         @Override

@@ -54,7 +54,7 @@ class PeerLinksTest {
     private final PeerLinks links = linksOf(new MemberId(1, 0));
 
     private PeerLinks linksOf(MemberId self) {
-        return new PeerLinks(self, LinkLimits.DEFAULT, time, () -> 0, new GrapevineObserver() {
+        return new PeerLinks(self, LinkLimits.defaults(), time, () -> 0, new GrapevineObserver() {
             @Override
             public void framesDropped(DropReason reason, Lane lane, long count) {
                 dropped.add(reason + " " + lane);

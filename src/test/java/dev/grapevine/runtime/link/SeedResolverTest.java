@@ -244,7 +244,7 @@ class SeedResolverTest {
 
         @Override
         public LinkLimits limits() {
-            return LinkLimits.DEFAULT;
+            return LinkLimits.defaults();
         }
 
         @Override

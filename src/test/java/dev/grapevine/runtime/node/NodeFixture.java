@@ -61,12 +61,12 @@ final class NodeFixture {
                 Map.of(),
                 SELF.id(),
                 SELF.origin().epoch(),
-                NodeSettings.DEFAULT,
+                NodeSettings.defaults(),
                 1L << 30,
                 1L << 30,
                 1L << 20,
                 Duration.ZERO,
-                ShutdownTimeouts.of(null, null, NodeSettings.DEFAULT),
+                ShutdownTimeouts.of(null, null, NodeSettings.defaults()),
                 null,
                 SyncPolicy.EVERY_SECOND,
                 this::transport,
@@ -74,7 +74,7 @@ final class NodeFixture {
                 new Environment(caller, caller, caller, () -> 0, () -> 0, new SplittableRandom(1)),
                 false,
                 observer));
-        this.links = new PeerLinks(SELF.id(), LinkLimits.DEFAULT, eventLoop, () -> 0, node.observer());
+        this.links = new PeerLinks(SELF.id(), LinkLimits.defaults(), eventLoop, () -> 0, node.observer());
         node.self().describe(SELF.origin(), SELF.address());
     }
 

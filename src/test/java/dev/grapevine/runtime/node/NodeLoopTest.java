@@ -102,7 +102,7 @@ class NodeLoopTest {
     @ParameterizedTest
     @MethodSource("inputs")
     void everyInputHasAHandler(Class<?> type) throws ReflectiveOperationException {
-        NodeCore core = new NodeCore(SELF, NodeSettings.DEFAULT, new SplittableRandom(1), NOW);
+        NodeCore core = new NodeCore(SELF, NodeSettings.defaults(), new SplittableRandom(1), NOW);
         Input input = (Input) sample(type);
 
         assertThatCode(() -> core.step(input, NOW)).doesNotThrowAnyException();

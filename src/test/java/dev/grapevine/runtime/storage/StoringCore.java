@@ -74,7 +74,7 @@ final class StoringCore {
         storage = new NodeStorage(disk, policy, Start.CLUSTER, environment, new Recorder());
         storage.load(loop, () -> new Origin(new MemberId(0, 1), 1), () -> false).block(Duration.ZERO);
         Member self = new Member(storage.origin(), "self", new Address("127.0.0.1", 1), "zone", Map.of());
-        core = new NodeCore(self, NodeSettings.DEFAULT, environment.random(), environment.now());
+        core = new NodeCore(self, NodeSettings.defaults(), environment.random(), environment.now());
         logWorker.isStalled = stallsLog;
         disk.calls.clear();
         loop.schedule(() -> {

@@ -59,7 +59,7 @@ class FreshLookupTest {
     @Test
     void theTransportTellsItsHostNameFromOtherNamesOfThisMachine() throws UnknownHostException {
         String own = InetAddress.getLocalHost().getHostName();
-        RSocketTransport transport = RSocketTransport.create(LinkLimits.DEFAULT, "names");
+        RSocketTransport transport = RSocketTransport.create(LinkLimits.defaults(), "names");
         try {
             assertThat(transport.isOwnHostName(own).block()).isTrue();
             assertThat(transport.isOwnHostName("127.0.0.1").block()).isFalse();

@@ -17,7 +17,7 @@ class HostResolverTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-    private final RSocketTransport transport = RSocketTransport.create(LinkLimits.DEFAULT, "resolver-test");
+    private final RSocketTransport transport = RSocketTransport.create(LinkLimits.defaults(), "resolver-test");
 
     @AfterEach
     void end() {

@@ -62,7 +62,7 @@ final class Node implements Handshake, AutoCloseable {
     }
 
     static Node named(String name) {
-        return new Node(name, "grapes", 1, LinkLimits.DEFAULT, true);
+        return new Node(name, "grapes", 1, LinkLimits.defaults(), true);
     }
 
     static Node limited(String name, LinkLimits limits) {
@@ -84,8 +84,8 @@ final class Node implements Handshake, AutoCloseable {
                 maxFrameBytes,
                 maxFrameBytes / 2,
                 framesInFlight,
-                LinkLimits.DEFAULT.maxBytesInFlight(),
-                LaneWeights.DEFAULT,
+                LinkLimits.defaults().maxBytesInFlight(),
+                LaneWeights.defaults(),
                 maxConnections,
                 maxHandshakes,
                 handshakeTimeout,

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class OutboundFramesTest {
 
     private final WatchedChannel watched = new WatchedChannel();
-    private final OutboundFrames output = new OutboundFrames(watched.channel(), LinkLimits.DEFAULT);
+    private final OutboundFrames output = new OutboundFrames(watched.channel(), LinkLimits.defaults());
 
     @AfterEach
     void stop() {

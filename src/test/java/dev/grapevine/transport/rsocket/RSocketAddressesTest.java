@@ -42,7 +42,7 @@ class RSocketAddressesTest {
     }
 
     private static Node at(String name, String cluster, String host, int port) {
-        return new Node(name, cluster, 1, LinkLimits.DEFAULT, true, new Address(host, port));
+        return new Node(name, cluster, 1, LinkLimits.defaults(), true, new Address(host, port));
     }
 
     @AfterEach

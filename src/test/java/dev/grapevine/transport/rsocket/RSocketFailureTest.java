@@ -94,7 +94,7 @@ class RSocketFailureTest {
             64 << 10,
             32,
             2 << 20,
-            LaneWeights.DEFAULT,
+            LaneWeights.defaults(),
             8,
             8,
             Duration.ofSeconds(5),

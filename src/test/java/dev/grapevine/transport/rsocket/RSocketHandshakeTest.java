@@ -35,7 +35,7 @@ class RSocketHandshakeTest {
 
     @Test
     void aMemberOfAnotherClusterIsRefusedAndCountedOnceWhereItIsRefused() {
-        try (Node other = new Node("other", "olives", 1, LinkLimits.DEFAULT, true)) {
+        try (Node other = new Node("other", "olives", 1, LinkLimits.defaults(), true)) {
             assertRefused(red.endpoint.connect(other.endpoint.address()), DialFailure.FOREIGN_CLUSTER);
 
             assertThat(other.rejections).containsExactly(RejectReason.FOREIGN_CLUSTER);
@@ -46,7 +46,7 @@ class RSocketHandshakeTest {
 
     @Test
     void aMemberOfAnotherVersionIsRefusedAndCountedOnceWhereItIsRefused() {
-        try (Node newer = new Node("newer", "grapes", 2, LinkLimits.DEFAULT, true)) {
+        try (Node newer = new Node("newer", "grapes", 2, LinkLimits.defaults(), true)) {
             assertRefused(red.endpoint.connect(newer.endpoint.address()), DialFailure.WRONG_VERSION);
 
             assertThat(newer.rejections).containsExactly(RejectReason.WRONG_VERSION);
@@ -63,7 +63,7 @@ class RSocketHandshakeTest {
 
     @Test
     void linksAreRefusedWhileNobodyTakesThem() {
-        try (Node starting = new Node("starting", "grapes", 1, LinkLimits.DEFAULT, false)) {
+        try (Node starting = new Node("starting", "grapes", 1, LinkLimits.defaults(), false)) {
             assertRefused(red.endpoint.connect(starting.endpoint.address()), DialFailure.NOT_READY);
 
             assertThat(starting.rejections).containsExactly(RejectReason.NOT_READY);

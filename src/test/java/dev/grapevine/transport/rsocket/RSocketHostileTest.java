@@ -72,7 +72,7 @@ class RSocketHostileTest {
     @Test
     void whoIsRefusedAndDoesNotHangUpCountsAsAStranger() throws IOException {
         try (Node small = Node.limited("small", limits(1, HANDSHAKES, Duration.ofMinutes(5)));
-                Node foreign = new Node("foreign", "olives", 1, LinkLimits.DEFAULT, true);
+                Node foreign = new Node("foreign", "olives", 1, LinkLimits.defaults(), true);
                 Node red = Node.named("red")) {
             List<RawPeer> refused = new ArrayList<>();
             for (int i = 0; i < STRANGERS; i++) {
@@ -118,7 +118,7 @@ class RSocketHostileTest {
                 RawPeer peer = new RawPeer(white)) {
             peer.shakeHands(red);
             Link accepted = white.nextAccepted(); // nobody takes what comes over it
-            for (int i = 0; i < LinkLimits.DEFAULT.framesInFlight(); i++) {
+            for (int i = 0; i < LinkLimits.defaults().framesInFlight(); i++) {
                 peer.sendBatch(Lane.DATA, Node.batch(1 + 10L * i, 10));
             }
             peer.sendKeepAlive(new byte[] {1});

@@ -27,7 +27,7 @@ class RSocketLifecycleTest {
     @Test
     void aPortInUseIsAnErrorThatNamesTheAddress() {
         try (Node red = Node.named("red")) {
-            RSocketTransport other = RSocketTransport.create(LinkLimits.DEFAULT, "other");
+            RSocketTransport other = RSocketTransport.create(LinkLimits.defaults(), "other");
             Address taken = red.endpoint.address();
 
             assertThatThrownBy(() -> other.bind(taken, red).block(Node.PATIENCE))
@@ -40,7 +40,7 @@ class RSocketLifecycleTest {
     @Test
     void anEndpointThatIsClosedWhileItIsBoundListensToNobody() {
         try (Node red = Node.named("red")) {
-            RSocketTransport transport = RSocketTransport.create(LinkLimits.DEFAULT, "hasty");
+            RSocketTransport transport = RSocketTransport.create(LinkLimits.defaults(), "hasty");
             Address free = freeAddress();
             RSocketEndpoint endpoint = new RSocketEndpoint(transport, free, red);
             endpoint.close().block(Node.PATIENCE);
@@ -94,7 +94,7 @@ class RSocketLifecycleTest {
         Node peer = Node.named("peer");
         Address address = new Address("127.0.0.1", 0);
         for (int round = 0; round < 50; round++) {
-            RSocketTransport transport = RSocketTransport.create(LinkLimits.DEFAULT, "round");
+            RSocketTransport transport = RSocketTransport.create(LinkLimits.defaults(), "round");
             Endpoint endpoint = transport.bind(address, peer).block(Node.PATIENCE);
             endpoint.accepted().subscribe();
             address = endpoint.address();
@@ -130,7 +130,7 @@ class RSocketLifecycleTest {
 
     @Test
     void aTransportThatIsGivenBackTwiceOrWasNeverUsedIsGone() {
-        RSocketTransport transport = RSocketTransport.create(LinkLimits.DEFAULT, "twice");
+        RSocketTransport transport = RSocketTransport.create(LinkLimits.defaults(), "twice");
         transport.dispose().block(Node.PATIENCE);
         transport.dispose().block(Node.PATIENCE);
         assertThat(threadsOf("twice")).isEmpty();

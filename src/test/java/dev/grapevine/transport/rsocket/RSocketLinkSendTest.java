@@ -73,8 +73,8 @@ class RSocketLinkSendTest {
 
         Dialler(Channel on) {
             connection = new PeerConnection(
-                    on, LinkLimits.DEFAULT, true, (reason, detail) -> rejected.add(reason), opened -> {});
-            link = new RSocketLink(connection, PEER, LinkLimits.DEFAULT, codec, Schedulers.immediate(), () -> 0);
+                    on, LinkLimits.defaults(), true, (reason, detail) -> rejected.add(reason), opened -> {});
+            link = new RSocketLink(connection, PEER, LinkLimits.defaults(), codec, Schedulers.immediate(), () -> 0);
         }
 
         /** Opens the lanes, without credit. Runs on the channel's event loop. */
@@ -155,12 +155,13 @@ class RSocketLinkSendTest {
 
     @Test
     void aWireFrameOfTheGreatestLengthIsSentAndALongerOneIsCountedAndLetGo() {
-        int longest = messageFor(LinkLimits.DEFAULT.maxFrameBytes());
+        int longest = messageFor(LinkLimits.defaults().maxFrameBytes());
 
         dialler.send(Lane.DATA, Flux.just(batch(longest)));
         assertThat(rejected).isEmpty();
         ByteBuf sent = channel.readOutbound();
-        assertThat(sent.readableBytes()).isEqualTo(PREFIX_BYTES + LinkLimits.DEFAULT.maxFrameBytes());
+        assertThat(sent.readableBytes())
+                .isEqualTo(PREFIX_BYTES + LinkLimits.defaults().maxFrameBytes());
         assertThat(sent.getMedium(0)).isEqualTo(sent.readableBytes() - FrameLengthCodec.FRAME_LENGTH_SIZE);
         sent.release();
 

@@ -139,12 +139,12 @@ class RSocketLinkTest {
             512 << 10,
             128,
             32 << 20,
-            LaneWeights.DEFAULT,
+            LaneWeights.defaults(),
             8,
             8,
-            LinkLimits.DEFAULT.handshakeTimeout(),
-            LinkLimits.DEFAULT.keepAliveInterval(),
-            LinkLimits.DEFAULT.silenceTimeout());
+            LinkLimits.defaults().handshakeTimeout(),
+            LinkLimits.defaults().keepAliveInterval(),
+            LinkLimits.defaults().silenceTimeout());
 
     /** A batch that no other is like; most are somewhat shorter than the one before, and fit in its buffer. */
     private static List<Frame> unlike(int round) {

@@ -67,7 +67,8 @@ class StockPeerTest {
     private static final int LANES = 4;
 
     /** Each message fills a wire frame of its own, so both directions need many grants of credit. */
-    private static final List<String> MESSAGES = IntStream.range(0, 5 * LinkLimits.DEFAULT.framesInFlight())
+    private static final List<String> MESSAGES = IntStream.range(
+                    0, 5 * LinkLimits.defaults().framesInFlight())
             .mapToObj(i -> i + "x".repeat(40_000))
             .toList();
 

@@ -52,9 +52,9 @@ class TlsHandshakeTest {
 
     @Test
     void aDialThatTimesOutDuringAPauseIsNoTlsFailure() {
-        try (Node paused = Node.secured("paused", LinkLimits.DEFAULT, TLS);
+        try (Node paused = Node.secured("paused", LinkLimits.defaults(), TLS);
                 Node dialler = Node.secured("dialler", Node.limits(1 << 20, 32, 512, Duration.ofMillis(500)), TLS);
-                Node later = Node.secured("later", LinkLimits.DEFAULT, TLS)) {
+                Node later = Node.secured("later", LinkLimits.defaults(), TLS)) {
             later.dial(paused).close(); // loads the classes, so that the next hello leaves in time
             Semaphore resume = new Semaphore(0);
             paused.transport.scheduler().schedule(resume::acquireUninterruptibly);
@@ -75,7 +75,7 @@ class TlsHandshakeTest {
 
     @Test
     void noVersionBefore12IsSpoken() throws IOException {
-        try (Node node = Node.secured("node", LinkLimits.DEFAULT, TLS)) {
+        try (Node node = Node.secured("node", LinkLimits.defaults(), TLS)) {
             for (int version : List.of(0x300, 0x301, 0x302)) {
                 try (Socket socket = connect(node)) {
                     socket.getOutputStream().write(hello(version));
@@ -101,7 +101,7 @@ class TlsHandshakeTest {
 
     @Test
     void aMemberThatWouldRefuseItsOwnCertificateRecognizesItself() {
-        try (Node node = Node.secured("node", LinkLimits.DEFAULT, TLS.withPeerNames(List.of("other")))) {
+        try (Node node = Node.secured("node", LinkLimits.defaults(), TLS.withPeerNames(List.of("other")))) {
             StepVerifier.create(node.endpoint.connect(node.endpoint.address()))
                     .expectErrorMatches(error ->
                             error instanceof LinkRefusedException refused && refused.failure() == DialFailure.SELF)
@@ -113,8 +113,8 @@ class TlsHandshakeTest {
     @Tag("full")
     void aDiallerAlwaysLearnsThatItsCertificateIsRefused() {
         Tls foreign = Certificates.tls(Certificates.signed(Certificates.authority("other"), "grapes"), ROOT);
-        try (Node seed = Node.secured("seed", LinkLimits.DEFAULT, TLS);
-                Node dialler = Node.secured("dialler", LinkLimits.DEFAULT, foreign)) {
+        try (Node seed = Node.secured("seed", LinkLimits.defaults(), TLS);
+                Node dialler = Node.secured("dialler", LinkLimits.defaults(), foreign)) {
             Map<DialFailure, Long> failures = Flux.range(0, 200)
                     .concatMap(i -> dialler.endpoint
                             .connect(seed.endpoint.address())

@@ -35,7 +35,7 @@ class ConfirmationCoordinatorTest {
     private static final String TWIN = TypedValue.twin(STORE);
     private static final long LIMIT = Duration.ofSeconds(5).toNanos();
 
-    private final Fixture at = new Fixture(AntiEntropySettings.DEFAULT);
+    private final Fixture at = new Fixture(AntiEntropySettings.defaults());
 
     @BeforeEach
     void link() {

@@ -39,7 +39,7 @@ class StoredConfirmationTest {
     private Fixture at = start(true);
 
     private static Fixture start(boolean confirmsOnDisk) {
-        Fixture started = new Fixture(AntiEntropySettings.DEFAULT);
+        Fixture started = new Fixture(AntiEntropySettings.defaults());
         started.core.present(MEMBERS);
         started.core.restore(new Input.Restore(List.of(), confirmsOnDisk), started.now, effect -> {});
         started.linkUp(PEER);

@@ -32,7 +32,7 @@ class InitialSyncTrackerTest {
     private final Map<String, CausalContext> here = new TreeMap<>();
     private final List<String> asked = new ArrayList<>();
     private final InitialSyncTracker readiness = new InitialSyncTracker(
-            AntiEntropySettings.DEFAULT.withReadyTimeout(LIMIT), new InitialSyncTracker.LocalState() {
+            AntiEntropySettings.defaults().withReadyTimeout(LIMIT), new InitialSyncTracker.LocalState() {
                 @Override
                 public boolean hasApplied(String store, CausalContext context) {
                     return DotSet.of(here.getOrDefault(store, CausalContext.EMPTY))

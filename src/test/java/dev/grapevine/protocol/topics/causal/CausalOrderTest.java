@@ -210,8 +210,8 @@ class CausalOrderTest {
         CausalOrder order = new CausalOrder(
                 new Origin(SELF.id(), ANN.epoch() + 1_000),
                 new Topology(new Neighbours(), new FakeCluster()),
-                inboundOfNobody(DisseminationSettings.DEFAULT),
-                DisseminationSettings.DEFAULT);
+                inboundOfNobody(DisseminationSettings.defaults()),
+                DisseminationSettings.defaults());
         List<Effect> effects = new ArrayList<>();
 
         order.watch(0, effects::add).add(new Effect.Deliver(CHAT, BEN, 1, List.of(sealed("m1", upTo(ANN, 2)))));
@@ -394,7 +394,7 @@ class CausalOrderTest {
 
     @Test
     void beyondAFullMeshAPublisherOfWhomNobodyHereHeardMayJustHaveJoinedAndIsWaitedForAMoment() {
-        Fixture partial = Fixture.partial(DisseminationSettings.DEFAULT, BEN);
+        Fixture partial = Fixture.partial(DisseminationSettings.defaults(), BEN);
         Origin newcomer = Fixture.origin(77);
         partial.receive(BEN, run(BEN, 1, sealed("m1", upTo(newcomer, 1)), sealed("m2", upTo(newcomer, 2))));
         partial.after(Duration.ofSeconds(4));
@@ -404,7 +404,7 @@ class CausalOrderTest {
                 .containsSubsequence(deliver(newcomer, 1, 1), deliver(BEN, 1, 1))
                 .doesNotContain(deliver(BEN, 2, 2));
 
-        Fixture other = Fixture.partial(DisseminationSettings.DEFAULT, BEN);
+        Fixture other = Fixture.partial(DisseminationSettings.defaults(), BEN);
         other.receive(BEN, run(BEN, 1, sealed("m1", upTo(newcomer, 1))));
         assertThat(other.after(Duration.ofMillis(4_999))).doesNotContain(deliver(BEN, 1, 1));
         assertThat(other.after(Duration.ofMillis(1))).contains(deliver(BEN, 1, 1));
@@ -439,7 +439,7 @@ class CausalOrderTest {
 
     @Test
     void whatThisMemberSaidInAnEarlierLifeIsNotWaitedFor() {
-        Fixture partial = Fixture.partial(DisseminationSettings.DEFAULT, BEN);
+        Fixture partial = Fixture.partial(DisseminationSettings.defaults(), BEN);
         Origin before = new Origin(SELF.id(), SELF.epoch() - 1);
 
         assertThat(partial.receive(BEN, run(BEN, 1, sealed("m1", upTo(before, 7)))))
@@ -474,12 +474,12 @@ class CausalOrderTest {
     @Test
     void whereNotAllFindsRoomWhatCameLastIsNamedFirst() {
         List<Cause> named = new ArrayList<>();
-        InboundStreams nobody = inboundOfNobody(DisseminationSettings.DEFAULT);
+        InboundStreams nobody = inboundOfNobody(DisseminationSettings.defaults());
         CausalOrder order = new CausalOrder(
                 SELF,
                 new Topology(new Neighbours(), new FakeCluster(origin -> true)),
                 nobody,
-                DisseminationSettings.DEFAULT);
+                DisseminationSettings.defaults());
         Effects into = order.watch(0, effect -> {});
         for (int number = 0; number < 2 * Limits.CAUSES; number++) {
             into.add(new Effect.Deliver(CHAT, Fixture.origin(100 + number), 1, List.of(sealed("m1"))));
@@ -506,7 +506,7 @@ class CausalOrderTest {
 
     @Test
     void aMessageIsNoLongerThanOthersTakeWithWhatItDependsOnHoweverLongItIs() {
-        DisseminationSettings settings = DisseminationSettings.DEFAULT.withMaxPayloadBytes(100_000);
+        DisseminationSettings settings = DisseminationSettings.defaults().withMaxPayloadBytes(100_000);
         CausalOrder order = new CausalOrder(
                 SELF,
                 new Topology(new Neighbours(), new FakeCluster(origin -> true)),
@@ -524,13 +524,13 @@ class CausalOrderTest {
         assertThat(messages.get(0).length()).isBetween(settings.longestCausalMessage(), 100_000);
         assertThat(CausalEnvelope.open(messages.get(0)).causes()).hasSize(30);
         assertThat(CausalEnvelope.open(messages.get(1)).causes()).hasSize(70);
-        assertThat(DisseminationSettings.DEFAULT.withMaxPayloadBytes(100).longestCausalMessage())
+        assertThat(DisseminationSettings.defaults().withMaxPayloadBytes(100).longestCausalMessage())
                 .isEqualTo(100);
     }
 
     @Test
     void noMoreCausesAreNamedThanMayBeAndTheRestWithTheNextMessage() {
-        Fixture many = new Fixture(DisseminationSettings.DEFAULT.withMaxStreams(4096));
+        Fixture many = new Fixture(DisseminationSettings.defaults().withMaxStreams(4096));
         for (int number = 100; number < 100 + Limits.CAUSES + 5; number++) {
             Origin publisher = Fixture.origin(number);
             many.linkUp(publisher);

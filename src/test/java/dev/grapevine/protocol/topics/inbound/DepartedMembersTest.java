@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 /** Ben and Cle hand on what Ann said, who is gone. */
 class DepartedMembersTest {
 
-    private final Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
+    private final Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE);
 
     private static Effect unheard(long next) {
         return new Effect.TailLoss(ANN, Map.of(NEWS, next), false);

@@ -23,7 +23,8 @@ import org.junit.jupiter.api.Test;
 
 class FullStreamTableTest {
 
-    private static final DisseminationSettings ONE_STREAM = DisseminationSettings.DEFAULT.withMaxStreams(1);
+    private static final DisseminationSettings ONE_STREAM =
+            DisseminationSettings.defaults().withMaxStreams(1);
 
     private static Fixture full(Fixture node) {
         node.receive(BEN, run(BEN, "other", 1, 1));

@@ -214,7 +214,7 @@ class HostileInputTest {
 
     @Test
     void beyondAMeshALieAboutWhereAStreamBeginsHoldsOnlyUntilAnotherTellsOrSomethingCame() {
-        Fixture member = Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN);
+        Fixture member = Fixture.partial(DisseminationSettings.defaults(), ANN, BEN);
         member.receive(ANN, digest(DAN, NEWS, FAR, FAR - 1, FAR - 1));
 
         member.receive(BEN, digest(DAN, NEWS, 5, 1, 4));
@@ -313,7 +313,7 @@ class HostileInputTest {
 
     @Test
     void whoGraftsWithoutEndIsToldOfStreamsInSoManyBytesATick() {
-        Fixture member = Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN);
+        Fixture member = Fixture.partial(DisseminationSettings.defaults(), ANN, BEN);
         member.receive(BEN, run(DAN, NEWS, 1, 1));
         member.receive(BEN, run(DAN, "more", 1, 1));
         int told = 0;

@@ -138,7 +138,7 @@ class LargeMessagesTest {
 
     @Test
     void whoFetchesOnlyWhatOthersPublishHoldsUpNoPublisherHere() {
-        Fixture few = Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN);
+        Fixture few = Fixture.partial(DisseminationSettings.defaults(), ANN, BEN);
         few.receive(BEN, announcement(BEN, 1, LARGE, 0));
         for (int index = 0; index < 3; index++) {
             few.receive(BEN, chunk(BEN, 1, LARGE, index));
@@ -281,7 +281,7 @@ class LargeMessagesTest {
 
     @Test
     void aMessageLongerThanThisMemberTakesIsCountedAndAGapInItsPlace() {
-        Fixture small = new Fixture(DisseminationSettings.DEFAULT.withMaxPayloadBytes(CHUNK));
+        Fixture small = new Fixture(DisseminationSettings.defaults().withMaxPayloadBytes(CHUNK));
         small.linkUp(ANN);
         small.receive(ANN, run(ANN, NEWS, 1, 1));
         small.receive(ANN, run(ANN, NEWS, 4, 4));
@@ -337,7 +337,7 @@ class LargeMessagesTest {
 
     @Test
     void beyondAMeshTheAnnouncementGoesOnAtOnceAndChunksAsTheyCome() {
-        Fixture member = Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN);
+        Fixture member = Fixture.partial(DisseminationSettings.defaults(), ANN, BEN);
 
         assertThat(sends(member.receive(ANN, announcement(DAN, 1, LARGE, 0))))
                 .containsExactly(
@@ -351,7 +351,7 @@ class LargeMessagesTest {
 
     @Test
     void beyondAMeshWhoDoesNotGoOnIsExchangedForTheNextThatAnnouncedItAndOnlyOneIsAsked() {
-        Fixture member = Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN);
+        Fixture member = Fixture.partial(DisseminationSettings.defaults(), ANN, BEN);
         member.receive(ANN, announcement(DAN, 1, LARGE, 0));
         member.receive(ANN, chunk(DAN, 1, LARGE, 0));
         assertThat(sends(member.receive(BEN, announcement(DAN, 1, LARGE, 0))))
@@ -366,7 +366,7 @@ class LargeMessagesTest {
 
     @Test
     void beyondAMeshWhoSendsAChunkNowAndThenIsExchangedForTheNextThatAnnouncedIt() {
-        Fixture member = Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN);
+        Fixture member = Fixture.partial(DisseminationSettings.defaults(), ANN, BEN);
         member.receive(ANN, announcement(DAN, 1, LARGER, 0));
         member.receive(BEN, announcement(DAN, 1, LARGER, 0));
         assertThat(chunkRequests(member.after(RETRY)))
@@ -394,7 +394,7 @@ class LargeMessagesTest {
 
     @Test
     void beyondAMeshAnExchangeIsNoProgressSoThatTwoThatLackTheSameDoNotWaitForEachOther() {
-        Fixture member = Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN);
+        Fixture member = Fixture.partial(DisseminationSettings.defaults(), ANN, BEN);
         member.receive(ANN, announcement(DAN, 1, LARGER, 0));
         member.receive(BEN, announcement(DAN, 1, LARGER, 0));
         member.after(RETRY);
@@ -413,7 +413,7 @@ class LargeMessagesTest {
 
     @Test
     void beyondAMeshOfTwoThatAreBothSlowHalfAsMuchIsExpectedOnceBothWereExchanged() {
-        Fixture member = Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN);
+        Fixture member = Fixture.partial(DisseminationSettings.defaults(), ANN, BEN);
         Bytes huge = content(80 * CHUNK);
         member.receive(ANN, announcement(DAN, 1, huge, 0));
         member.receive(BEN, announcement(DAN, 1, huge, 0));
@@ -470,7 +470,7 @@ class LargeMessagesTest {
 
     @Test
     void beyondAMeshWhatComesLateOfAllThatIsUnderWayIsNotTheEndOfIt() {
-        Fixture member = Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN);
+        Fixture member = Fixture.partial(DisseminationSettings.defaults(), ANN, BEN);
         member.receive(ANN, announcement(DAN, 1, LARGER, 0));
         member.receive(BEN, announcement(DAN, 1, LARGER, 0));
         assertThat(chunkRequests(member.after(RETRY))).hasSize(4);
@@ -498,7 +498,7 @@ class LargeMessagesTest {
 
     @Test
     void whatIsGoneBeforeItsStreamHasBegunHereIsAskedForNoMoreAndIsNobodysFault() {
-        Fixture member = Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN);
+        Fixture member = Fixture.partial(DisseminationSettings.defaults(), ANN, BEN);
         member.receive(ANN, announcement(DAN, 5, LARGE, 0));
 
         assertThat(member.receive(ANN, new Unavailable(DAN, NEWS, 5, 5))).noneMatch(Effect.Rejected.class::isInstance);
@@ -508,7 +508,7 @@ class LargeMessagesTest {
 
     @Test
     void beyondAMeshWhatAllSayIsRetainedNoMoreIsAGap() {
-        Fixture member = Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN);
+        Fixture member = Fixture.partial(DisseminationSettings.defaults(), ANN, BEN);
         member.receive(ANN, announcement(DAN, 1, LARGE, 0));
 
         assertThat(member.receive(ANN, new Unavailable(DAN, NEWS, 1, 1)))
@@ -518,7 +518,7 @@ class LargeMessagesTest {
 
     @Test
     void onceItIsAnnouncedItIsLookedForTwiceAsOftenAsWhatWasOnlyToldOf() {
-        Fixture member = Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN);
+        Fixture member = Fixture.partial(DisseminationSettings.defaults(), ANN, BEN);
         member.receive(ANN, digest(DAN, NEWS, 1, 1, 1));
         assertThat(looksInVain(member, Duration.ofSeconds(14))).isFalse();
         member.receive(ANN, announcement(DAN, 1, LARGE, 0));
@@ -545,7 +545,7 @@ class LargeMessagesTest {
 
     @Test
     void aPullIsAnsweredWithTheAnnouncementOfWhatIsComingAndOnlyThen() {
-        Fixture member = Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN);
+        Fixture member = Fixture.partial(DisseminationSettings.defaults(), ANN, BEN);
         member.receive(ANN, announcement(DAN, 1, LARGE, 0));
         Effect offer = bulk(BEN, announcement(DAN, 1, LARGE, 1));
 
@@ -556,7 +556,7 @@ class LargeMessagesTest {
 
     @Test
     void aPeerThatIsServedAllItMayBeIsServedTheRestOnTheNextTick() {
-        Fixture member = Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN);
+        Fixture member = Fixture.partial(DisseminationSettings.defaults(), ANN, BEN);
         member.receive(ANN, announcement(DAN, 1, LARGER, 0));
         for (int i = 0; i < 10; i++) {
             member.receive(ANN, chunk(DAN, 1, LARGER, i));
@@ -683,7 +683,7 @@ class LargeMessagesTest {
 
     @Test
     void anotherLengthOfAMessageThatIsOnItsWayIsRejected() {
-        Fixture member = Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN);
+        Fixture member = Fixture.partial(DisseminationSettings.defaults(), ANN, BEN);
         member.receive(ANN, announcement(DAN, 1, LARGE, 0));
 
         assertThat(member.receive(BEN, announcement(DAN, 1, LARGER, 0)))
@@ -708,7 +708,7 @@ class LargeMessagesTest {
         assertThat(node.receive(ANN, chunk(ANN, 1, LARGE, 0))).isEmpty();
         assertRejected(node.receive(ANN, chunk(ANN, 1, LARGE, 0)), RejectReason.UNREQUESTED_CHUNK);
 
-        Fixture member = Fixture.partial(DisseminationSettings.DEFAULT, ANN, CLE);
+        Fixture member = Fixture.partial(DisseminationSettings.defaults(), ANN, CLE);
         member.receive(ANN, announcement(DAN, 1, LARGE, 0));
         assertRejected(member.receive(CLE, chunk(DAN, 1, LARGE, 0)), RejectReason.UNREQUESTED_CHUNK);
     }
@@ -735,7 +735,7 @@ class LargeMessagesTest {
 
     @Test
     void aRequestForMoreThanWhatIsPassedOnIsRejected() {
-        Fixture member = Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN);
+        Fixture member = Fixture.partial(DisseminationSettings.defaults(), ANN, BEN);
         member.receive(ANN, announcement(DAN, 1, LARGE, 0));
 
         assertRejected(member.receive(BEN, new ChunkRequest(DAN, NEWS, 1, 2 * CHUNK, 101)), RejectReason.INVALID_RANGE);

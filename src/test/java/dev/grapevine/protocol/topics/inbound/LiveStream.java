@@ -60,7 +60,11 @@ final class LiveStream {
 
     private static DisseminationCore core(Origin self) {
         return new DisseminationCore(
-                self, new FakeCluster(peer -> false), DisseminationSettings.DEFAULT, new SplittableRandom(1), () -> 0);
+                self,
+                new FakeCluster(peer -> false),
+                DisseminationSettings.defaults(),
+                new SplittableRandom(1),
+                () -> 0);
     }
 
     void linkUp() {

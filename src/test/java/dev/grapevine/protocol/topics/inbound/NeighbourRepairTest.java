@@ -42,7 +42,7 @@ class NeighbourRepairTest {
 
     private static final Effect GAP_NOTED = noted(ProtocolEvent.GAP_ANNOUNCED, 1);
 
-    private final Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
+    private final Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE);
 
     @BeforeEach
     void begun() {
@@ -88,7 +88,7 @@ class NeighbourRepairTest {
 
     @Test
     void whoIsAskedForMoreOfItsOwnThanThereIsSaysHowFarItIsSinceSomebodyMayHaveLied() {
-        Fixture few = Fixture.partial(DisseminationSettings.DEFAULT, ANN);
+        Fixture few = Fixture.partial(DisseminationSettings.defaults(), ANN);
         few.publish(1, 5);
         assertThat(few.receive(ANN, new Pull(SELF, NEWS, 4, 9)))
                 .containsExactly(bulk(ANN, run(SELF, NEWS, 4, 5)), noted(ProtocolEvent.REPAIR_SERVED, 2));
@@ -177,7 +177,7 @@ class NeighbourRepairTest {
 
     @Test
     void whatWasAskedOverALinkThatIsGoneIsAskedOfAnotherThoughALargeMessageWasOnItsWayThere() {
-        Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
+        Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE);
         node.receive(BEN, run(ANN, NEWS, 1, 2).withWay(new PathMetrics(2, 0)));
         node.receive(BEN, run(ANN, NEWS, 5, 5).withWay(new PathMetrics(2, 0)));
         node.receive(BEN, new Announcement(ANN, NEWS, 6, 200_000, new PathMetrics(2, 0)));
@@ -189,7 +189,7 @@ class NeighbourRepairTest {
 
     @Test
     void whoDoesNotAnswerWhereAStreamBeginsGivesWayToTheNextWhateverTheClock() {
-        Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
+        Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE);
         List<Effect> effects =
                 new ArrayList<>(node.receive(BEN, run(ANN, NEWS, 5, 5).withWay(new PathMetrics(2, 0))));
         for (int tick = 0; tick < 90; tick++) { // the clock of the fixture begins five seconds below zero
@@ -200,7 +200,7 @@ class NeighbourRepairTest {
 
     @Test
     void aStreamThatBeganAfterTheFirstLinkIsGivenFromItsFirstMessageThoughAnotherToldOfALaterOne() {
-        Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN);
+        Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN);
         node.after(Duration.ofSeconds(1));
         node.linkUp(CLE);
         node.receive(CLE, new StreamDigest(List.of(new StreamState(ANN, NEWS, 21, 1, 20, 1, new PathMetrics(1, 0)))));
@@ -210,7 +210,7 @@ class NeighbourRepairTest {
 
     @Test
     void whatWasGivenAlreadyIsNotGivenAgainThoughANeighbourPushesFromTheFirstMessage() {
-        Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN);
+        Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN);
         node.linkUp(CLE);
         node.receive(CLE, new StreamDigest(List.of(new StreamState(ANN, NEWS, 21, 1, 20, 1, new PathMetrics(1, 0)))));
         assertThat(node.receive(CLE, run(ANN, NEWS, 21, 21).withWay(new PathMetrics(1, 0))))
@@ -306,7 +306,7 @@ class NeighbourRepairTest {
 
     @Test
     void whatIsForwardedIsRetainedForSomeTime() {
-        node.after(DisseminationSettings.DEFAULT.retainedAge().plusMillis(1));
+        node.after(DisseminationSettings.defaults().retainedAge().plusMillis(1));
 
         assertThat(node.receive(CLE, new Pull(ANN, NEWS, 1, 2)))
                 .containsExactly(bulk(CLE, new Unavailable(ANN, NEWS, 1, 2)));

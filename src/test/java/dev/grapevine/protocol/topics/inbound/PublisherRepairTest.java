@@ -40,7 +40,7 @@ class PublisherRepairTest {
     private static final List<Effect> GAP = List.of(gap(ANN, 3, 4), deliver(ANN, 5, 5));
     private static final List<Effect> REPAIRED = List.of(deliver(ANN, 3, 4), deliver(ANN, 5, 5));
 
-    private Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
+    private Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE);
 
     /** How the neighbours answer a pull. */
     private Function<Pull, DisseminationFrame> answer = pull -> new Unavailable(ANN, NEWS, pull.from(), pull.to());

@@ -34,9 +34,9 @@ import org.junit.jupiter.api.Test;
 class RepairPauseTest {
 
     private static final Duration TICK = Duration.ofMillis(50);
-    private static final Duration RETRY = DisseminationSettings.DEFAULT.pullRetry();
+    private static final Duration RETRY = DisseminationSettings.defaults().pullRetry();
 
-    private Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
+    private Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE);
 
     @BeforeEach
     void nobodyHasIt() {
@@ -200,7 +200,7 @@ class RepairPauseTest {
     @Test
     void whoeverSaysSoAndNeverAnswersDoesNotPutOffTheEndEither() {
         Duration silent = untilGap(false, false);
-        node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
+        node = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE);
         nobodyHasIt();
 
         assertThat(untilGap(true, false))

@@ -31,7 +31,7 @@ class RepairRoundTest {
     private static final int ONE_ROUND = 2;
     private static final int ALL_ROUNDS = Limits.REPAIR_ROUNDS * ONE_ROUND;
 
-    private final Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
+    private final Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE);
 
     /** How many requests for what was missing first went out, by its sequence. */
     private final Map<Long, Integer> requests = new TreeMap<>();

@@ -20,7 +20,7 @@ class DigestScheduleTest {
     private final Origin self = new Origin(new MemberId(1, 1), 1);
     private final LocalStream stream = new LocalStream(new StreamId(self, "news", 0, 0), new TreeEdges(), 0);
     private final DigestSchedule schedule =
-            new DigestSchedule(new Pacer(DisseminationSettings.DEFAULT, new SplittableRandom(1)));
+            new DigestSchedule(new Pacer(DisseminationSettings.defaults(), new SplittableRandom(1)));
     private long now;
 
     /** Publishes, and returns the numbers of the following rounds that advertise the stream. */

@@ -35,7 +35,7 @@ class GuestReaderTest {
 
     private static final Duration TICK = Duration.ofMillis(50);
 
-    private final Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN);
+    private final Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN);
 
     @Test
     void aGuestIsServedWhatItAsksForAndIsPushedNothing() {

@@ -38,14 +38,14 @@ class PartialReplayTest {
     }
 
     private static Fixture beyondAMesh() {
-        Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
+        Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE);
         node.receive(BEN, told(2, 4));
         node.receive(BEN, run(ANN, NEWS, 5, 6));
         return node;
     }
 
     private static Fixture replayingWhatOthersRetain() {
-        Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
+        Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE);
         node.receive(BEN, told(2, 4));
         node.replay(SUB);
         node.receive(BEN, told(2, 4));
@@ -104,7 +104,7 @@ class PartialReplayTest {
 
     @Test
     void aQueryForAnUnknownStreamIsAnsweredIfTheNeighbourCanReadTheAnswer() {
-        Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
+        Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE);
         node.setVersion(BEN, ProtocolVersion.CURRENT);
         node.setVersion(CLE, ProtocolVersion.UNKNOWN_STREAMS - 1);
 

@@ -22,7 +22,7 @@ class BroadcastTreeTest {
     private static final Duration NOTICE = Duration.ofMillis(500);
 
     private static TreeSimulation simulation(long seed, Distances distances) {
-        return new TreeSimulation(seed, MEMBERS, ViewSettings.DEFAULT.activeView(), distances);
+        return new TreeSimulation(seed, MEMBERS, ViewSettings.defaults().activeView(), distances);
     }
 
     /** What it costs once they have published for a while. */
@@ -64,7 +64,7 @@ class BroadcastTreeTest {
         for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             TreeCosts.Cost cost = steady(simulation(seed, Distances.REGIONS), 3, 10);
             TreeSimulation blind =
-                    new TreeSimulation(seed, MEMBERS, ViewSettings.DEFAULT.activeView(), Distances.REGIONS, false);
+                    new TreeSimulation(seed, MEMBERS, ViewSettings.defaults().activeView(), Distances.REGIONS, false);
             assertThat(cost.copiesPerDelivery()).as("seed %d", seed).isLessThanOrEqualTo(1.05);
             assertThat(cost.meanLastMillis())
                     .as("seed %d", seed)

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /** For whom Cle is exchanged by whom Ann's messages come: a hop counts a millisecond, and the links here nothing. */
 class ParentChoiceTest {
 
-    private final Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE, DAN);
+    private final Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE, DAN);
 
     private void cleIsTheParent(PathMetrics way) {
         node.receive(CLE, run(ANN, NEWS, 1, 1).withWay(way));

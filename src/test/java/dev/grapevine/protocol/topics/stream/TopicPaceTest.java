@@ -143,7 +143,7 @@ class TopicPaceTest {
 
     @Test
     void soItIsWhereLinksAreFewAndItsStreamRests() {
-        Fixture forwarding = Fixture.partial(DisseminationSettings.DEFAULT, BEN);
+        Fixture forwarding = Fixture.partial(DisseminationSettings.defaults(), BEN);
         forwarding.pace(every(200, 500));
         forwarding.publish(1, 1);
         List<Effect> effects = new ArrayList<>();
@@ -211,12 +211,12 @@ class TopicPaceTest {
 
     @Test
     void soTheyAreWhereLinksAreFew() {
-        assertToldWithinBudget(Fixture.partial(DisseminationSettings.DEFAULT, ANN, BEN, CLE), CLE, 90);
+        assertToldWithinBudget(Fixture.partial(DisseminationSettings.defaults(), ANN, BEN, CLE), CLE, 90);
     }
 
     @Test
     void whereLinksAreFewThoseThatGoOnLeaveRoomForThoseThatRest() {
-        Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
+        Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE);
         node.pace(budget());
         Set<String> untold = new HashSet<>();
         for (int topic = 0; topic < 60; topic++) {
@@ -245,7 +245,7 @@ class TopicPaceTest {
 
     @Test
     void whoWentWhileThereWasAMeshIsNotWaitedForAfterIt() {
-        Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE, DAN);
+        Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE, DAN);
         node.receive(BEN, run(ANN, NEWS, 1, 1).withWay(new PathMetrics(2, 0)));
         node.partial(false);
         node.linkDown(DAN);
@@ -300,7 +300,7 @@ class TopicPaceTest {
 
     @Test
     void aNeighbourThatDoesNotAnswerGivesWayToTheNextAtItsInterval() {
-        Fixture forwarding = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
+        Fixture forwarding = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE);
         forwarding.pace(every(500, 200));
         forwarding.receive(BEN, run(ANN, NEWS, 1, 2));
         forwarding.receive(BEN, run(ANN, NEWS, 5, 5));

@@ -37,7 +37,7 @@ class TreeTest {
     private static final Effect OPENED = noted(ProtocolEvent.STREAM_OPENED, 1);
     private static final Duration INTERVAL = Duration.ofMillis(550);
 
-    private final Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE, DAN);
+    private final Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE, DAN);
 
     private static Publications forwarded(long first, long last, int hops) {
         return run(ANN, NEWS, first, last).withWay(new PathMetrics(hops, 0));
