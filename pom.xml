@@ -5,7 +5,7 @@
 
   <groupId>dev.grapevine</groupId>
   <artifactId>grapevine</artifactId>
-  <version>0.9.0-SNAPSHOT</version>
+  <version>0.10.0-SNAPSHOT</version>
 
   <name>Grapevine</name>
   <description>Turns the instances of a service into their own event bus: brokerless membership, topics and
@@ -71,8 +71,8 @@
     <sample.main/>
     <sample.arguments/>
     <sample.jvm/>
-    <!-- The latest release (0.8.0), built from the git history for the API comparison and the rolling-upgrade tests. -->
-    <grapevine.released>2247f0d57e2a</grapevine.released>
+    <!-- The latest release (0.9.0), built from the git history for the API comparison and the rolling-upgrade tests. -->
+    <grapevine.released>6f438fa7b1c4</grapevine.released>
     <grapevine.released.jars>${project.basedir}/target-released/${grapevine.released}</grapevine.released.jars>
     <!-- Whether to fail, instead of skipping the comparisons, if the release cannot be built. -->
     <grapevine.released.required>false</grapevine.released.required>

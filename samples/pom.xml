@@ -6,7 +6,7 @@
        This is not a parent pom: each sample's pom can be copied and used on its own. -->
   <groupId>dev.grapevine.samples</groupId>
   <artifactId>samples</artifactId>
-  <version>0.9.0-SNAPSHOT</version>
+  <version>0.10.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <properties>

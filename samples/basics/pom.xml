@@ -5,7 +5,7 @@
 
   <groupId>dev.grapevine.samples</groupId>
   <artifactId>basics</artifactId>
-  <version>0.9.0-SNAPSHOT</version>
+  <version>0.10.0-SNAPSHOT</version>
   <name>Grapevine basics</name>
 
   <properties>
@@ -31,7 +31,7 @@
     <dependency>
       <groupId>dev.grapevine</groupId>
       <artifactId>grapevine</artifactId>
-      <version>0.9.0-SNAPSHOT</version>
+      <version>0.10.0-SNAPSHOT</version>
     </dependency>
     <!-- Only for JsonCodec. -->
     <dependency>

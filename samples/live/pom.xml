@@ -12,7 +12,7 @@
 
   <groupId>dev.grapevine.samples</groupId>
   <artifactId>live</artifactId>
-  <version>0.9.0-SNAPSHOT</version>
+  <version>0.10.0-SNAPSHOT</version>
   <name>Grapevine live</name>
 
   <properties>
@@ -25,7 +25,7 @@
     <dependency>
       <groupId>dev.grapevine</groupId>
       <artifactId>grapevine</artifactId>
-      <version>0.9.0-SNAPSHOT</version>
+      <version>0.10.0-SNAPSHOT</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

@@ -12,7 +12,7 @@
 
   <groupId>dev.grapevine.samples</groupId>
   <artifactId>shop</artifactId>
-  <version>0.9.0-SNAPSHOT</version>
+  <version>0.10.0-SNAPSHOT</version>
   <name>Grapevine shop</name>
 
   <properties>
@@ -23,7 +23,7 @@
     <dependency>
       <groupId>dev.grapevine</groupId>
       <artifactId>grapevine</artifactId>
-      <version>0.9.0-SNAPSHOT</version>
+      <version>0.10.0-SNAPSHOT</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

@@ -5,7 +5,7 @@
   <!-- Builds the consumer together with the library, so that nothing need be installed in a local repository. -->
   <groupId>dev.grapevine.it</groupId>
   <artifactId>integration-tests</artifactId>
-  <version>0.9.0-SNAPSHOT</version>
+  <version>0.10.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <modules>

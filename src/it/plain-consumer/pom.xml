@@ -5,7 +5,7 @@
   <!-- An application without any BOM: what it gets is what our own pom says. -->
   <groupId>dev.grapevine.it</groupId>
   <artifactId>plain-consumer</artifactId>
-  <version>0.9.0-SNAPSHOT</version>
+  <version>0.10.0-SNAPSHOT</version>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
@@ -17,7 +17,7 @@
     <dependency>
       <groupId>dev.grapevine</groupId>
       <artifactId>grapevine</artifactId>
-      <version>0.9.0-SNAPSHOT</version>
+      <version>0.10.0-SNAPSHOT</version>
     </dependency>
   </dependencies>
 
