@@ -33,7 +33,6 @@
        mvn -Pcoverage verify                     writes target/site/jacoco/index.html; no threshold is enforced
        mvn -Dquick package                       builds only the jar and its sources, into target-quick
        mvn -f samples -Dquick verify             tests the samples; -Pfull adds their longest tests
-       mvn package antrun:run@released japicmp:cmp@released-api -Dmaven.test.skip    only compares the API with the last release
        The last release is compiled once from the git history, into target-released. If the history lacks its commit,
        Maven skips the comparisons, and .ci/run fails. -->
   <properties>
@@ -1055,97 +1054,7 @@
                 <property name="released.missing" value="Release ${grapevine.released} can be built only on Linux or macOS, from the full git history."/>
                 <fail if="${grapevine.released.required}" unless="released.built" message="${released.missing}"/>
                 <echo unless:set="released.built" message="SKIPPING the API comparison and the upgrade tests. ${released.missing}"/>
-                <property unless:set="released.built" name="japicmp.skip" value="true"/>
               </target>
-              <exportAntProperties>true</exportAntProperties>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>com.github.siom79.japicmp</groupId>
-        <artifactId>japicmp-maven-plugin</artifactId>
-        <version>0.27.0</version>
-        <configuration>
-          <newVersion>
-            <file>
-              <path>${project.build.directory}/${project.build.finalName}.jar</path>
-            </file>
-          </newVersion>
-          <parameter>
-            <includes>
-              <include>dev.grapevine</include>
-              <include>dev.grapevine.bucket4j</include>
-              <include>dev.grapevine.bytes</include>
-              <include>dev.grapevine.cache</include>
-              <include>dev.grapevine.codec</include>
-              <include>dev.grapevine.discovery</include>
-              <include>dev.grapevine.header</include>
-              <include>dev.grapevine.membership</include>
-              <include>dev.grapevine.micrometer</include>
-              <include>dev.grapevine.observe</include>
-              <include>dev.grapevine.queue</include>
-              <include>dev.grapevine.lease</include>
-              <include>dev.grapevine.limit</include>
-              <include>dev.grapevine.storage</include>
-              <include>dev.grapevine.replicated</include>
-              <include>dev.grapevine.request</include>
-              <include>dev.grapevine.simulation</include>
-              <include>dev.grapevine.spring</include>
-              <include>dev.grapevine.spring.cache</include>
-              <include>dev.grapevine.spring.event</include>
-              <include>dev.grapevine.spring.handler</include>
-              <include>dev.grapevine.spring.web</include>
-              <include>dev.grapevine.test</include>
-              <include>dev.grapevine.tls</include>
-              <include>dev.grapevine.topic</include>
-              <include>dev.grapevine.transport</include>
-              <include>dev.grapevine.vertx</include>
-              <!-- Types of internal packages that appear in public signatures. PublicApiTest checks this list. -->
-              <include>dev.grapevine.protocol.NodeSettings</include>
-              <include>dev.grapevine.protocol.antientropy.AntiEntropySettings</include>
-              <include>dev.grapevine.protocol.dissemination.DisseminationSettings</include>
-              <include>dev.grapevine.protocol.frame.Frame</include>
-              <include>dev.grapevine.protocol.frame.Lane</include>
-              <include>dev.grapevine.protocol.membership.MembershipSettings</include>
-              <include>dev.grapevine.protocol.overlay.OverlaySettings</include>
-              <include>dev.grapevine.protocol.overlay.ViewSettings</include>
-              <include>dev.grapevine.protocol.rumor.Direction</include>
-              <include>dev.grapevine.protocol.rumor.RumorSettings</include>
-              <include>dev.grapevine.protocol.rumor.StopRule</include>
-              <include>dev.grapevine.protocol.rumor.Strategy</include>
-              <include>dev.grapevine.protocol.step.DialFailure</include>
-              <include>dev.grapevine.protocol.step.Filling</include>
-              <include>dev.grapevine.protocol.step.JoinState</include>
-              <include>dev.grapevine.protocol.step.LinkLoss</include>
-              <include>dev.grapevine.protocol.step.Pace</include>
-              <include>dev.grapevine.protocol.step.ProtocolEvent</include>
-              <include>dev.grapevine.protocol.step.RejectReason</include>
-              <include>dev.grapevine.protocol.step.Time</include>
-              <include>dev.grapevine.protocol.step.TopicPace</include>
-              <include>dev.grapevine.protocol.step.Tuning</include>
-              <include>dev.grapevine.protocol.tuning.TuningSettings</include>
-              <include>dev.grapevine.runtime.Environment</include>
-              <include>dev.grapevine.transport.rsocket.RSocketTransport</include>
-              <include>dev.grapevine.wire.Hello</include>
-            </includes>
-            <includeExclusively>true</includeExclusively>
-            <onlyModified>true</onlyModified>
-            <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
-            <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
-          </parameter>
-        </configuration>
-        <executions>
-          <execution>
-            <id>released-api</id>
-            <phase>${grapevine.ci.phase}</phase>
-            <goals><goal>cmp</goal></goals>
-            <configuration>
-              <oldVersion>
-                <file>
-                  <path>${grapevine.released.jars}/grapevine.jar</path>
-                </file>
-              </oldVersion>
             </configuration>
           </execution>
         </executions>

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.w3c.dom.NodeList;
 
-/** The build compares the packages and types that the pom lists with the released version. */
+/** The public API is the list of types in the Javadoc's overview. The Javadoc must publish exactly these. */
 @Tag("ci")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PublicApiTest {
@@ -41,67 +41,58 @@ class PublicApiTest {
             .withImportOption(location -> !location.contains("/test-classes/"))
             .importPackages(ROOT);
 
+    private final Set<String> listed = Pattern.compile("\\{@link ([\\w.]+)}")
+            .matcher(Files.readString(Path.of("src/main/javadoc/overview.html")))
+            .results()
+            .map(link -> link.group(1))
+            .collect(Collectors.toSet());
+
+    PublicApiTest() throws IOException {}
+
     @Test
-    void everyTypeThatAPublicSignatureNamesIsComparedWithTheReleasedVersion() throws Exception {
-        Set<String> listed = listed();
+    void publicSignaturesNameOnlyTypesOfTheApi() {
         Set<String> missing = new TreeSet<>();
-        main.stream().filter(type -> isListed(type, listed) && isVisible(type)).forEach(type -> named(type)
-                .filter(other -> other.getPackageName().startsWith(ROOT) && !isListed(other, listed))
+        main.stream().filter(type -> isListed(type) && isVisible(type)).forEach(type -> named(type)
+                .filter(other -> other.getPackageName().startsWith(ROOT) && !isListed(other))
                 .forEach(other -> missing.add(other.getName() + ", named by " + type.getName())));
         assertThat(missing)
-                .as("types in public signatures that the pom does not list for japicmp")
+                .as("types in public signatures that the overview does not list")
                 .isEmpty();
     }
 
     @Test
-    void exactlyThePackagesOutsideThePublicApiSayThatTheyAreInternal() throws Exception {
-        Set<String> listed = listed();
-        Path sources = Path.of("src/main/java");
-        try (Stream<Path> files = Files.walk(sources)) {
-            assertThat(files.filter(file -> file.toString().endsWith(".java"))
-                            .map(Path::getParent)
-                            .distinct())
-                    .isNotEmpty()
-                    .allSatisfy(directory -> {
-                        String name = sources.relativize(directory).toString().replace(File.separatorChar, '.');
-                        String comment = Files.readString(directory.resolve("package-info.java"));
-                        assertThat(comment.matches("(?s)/[*\\s]+Internal.*"))
-                                .as("%s is marked as internal", name)
-                                .isEqualTo(!listed.contains(name));
-                    });
-        }
+    void exactlyThePackagesThatTheJavadocExcludesOrDoesNotLintSayThatTheyAreInternal() throws Exception {
+        List<String> excluded = excludedPackages();
+        Pattern unlinted = unlintedPackages();
+
+        assertThat(main.stream().map(JavaClass::getPackageName).distinct())
+                .isNotEmpty()
+                .allSatisfy(name -> {
+                    Path info = Path.of("src/main/java", name.replace('.', '/'), "package-info.java");
+                    assertThat(Files.readString(info).matches("(?s)/[*\\s]+Internal.*"))
+                            .as("%s is marked as internal", name)
+                            .isEqualTo(excluded.contains(name)
+                                    || unlinted.matcher(name).matches());
+                });
     }
 
     @Test
-    void theJavadocOverviewLinksToExactlyThePublicTypes() throws Exception {
-        List<String> types = apiTypes().map(JavaClass::getName).toList();
+    void theOverviewLinksToExactlyTheTypesThatTheJavadocPublishes() throws Exception {
+        List<String> excluded = excludedPackages();
 
-        Stream<String> linked = Pattern.compile("\\{@link ([\\w.]+)}")
-                .matcher(Files.readString(Path.of("src/main/javadoc/overview.html")))
-                .results()
-                .map(link -> link.group(1));
-        assertThat(linked.distinct()).containsExactlyInAnyOrderElementsOf(types);
+        assertThat(publicTypes()
+                        .filter(type -> !excluded.contains(type.getPackageName()) && !isHidden(type))
+                        .map(JavaClass::getName))
+                .as("public types outside the excluded packages whose comment lacks @hidden")
+                .containsExactlyInAnyOrderElementsOf(listed);
     }
 
     @Test
     void theJavadocExcludesExactlyThePackagesWithoutApi() throws Exception {
         Set<String> internal = main.stream().map(JavaClass::getPackageName).collect(Collectors.toSet());
-        apiTypes().map(JavaClass::getPackageName).forEach(internal::remove);
+        publicTypes().filter(this::isListed).map(JavaClass::getPackageName).forEach(internal::remove);
 
         assertThat(excludedPackages()).containsExactlyInAnyOrderElementsOf(internal);
-    }
-
-    @Test
-    void internalTypesOfPublishedPackagesAreHidden() throws Exception {
-        Set<String> listed = listed();
-        List<String> excluded = excludedPackages();
-
-        assertThat(publicTypes()
-                        .filter(type -> !excluded.contains(type.getPackageName()))
-                        .filter(type -> !isListed(type, listed) && !isHidden(type))
-                        .map(JavaClass::getName))
-                .as("internal types whose comment lacks @hidden")
-                .isEmpty();
     }
 
     @Test
@@ -124,11 +115,6 @@ class PublicApiTest {
         return main.stream().filter(type -> type.isTopLevelClass() && isVisible(type));
     }
 
-    private Stream<JavaClass> apiTypes() throws Exception {
-        Set<String> listed = listed();
-        return publicTypes().filter(type -> isListed(type, listed) && !isHidden(type));
-    }
-
     /** The indentation tells the type's own tag from that of a member. */
     private static boolean isHidden(JavaClass type) {
         try {
@@ -145,6 +131,15 @@ class PublicApiTest {
                 .toList();
     }
 
+    /** The mostly internal packages, which hold a few types of the API. */
+    private static Pattern unlintedPackages() throws Exception {
+        String prefix = "-Xdoclint/package:";
+        return Pattern.compile(pom("//additionalOption[starts-with(., '" + prefix + "')]")
+                .flatMap(option -> Stream.of(option.substring(prefix.length()).split(",")))
+                .map(name -> name.substring(1).replace(".", "\\.").replace("*", ".+"))
+                .collect(Collectors.joining("|")));
+    }
+
     private static Stream<String> pom(String path) throws Exception {
         NodeList nodes = (NodeList) XPathFactory.newInstance()
                 .newXPath()
@@ -157,16 +152,8 @@ class PublicApiTest {
         return IntStream.range(0, nodes.getLength()).mapToObj(i -> nodes.item(i).getTextContent());
     }
 
-    private static Set<String> listed() throws Exception {
-        Set<String> listed =
-                pom("//plugin[artifactId='japicmp-maven-plugin']//include").collect(Collectors.toSet());
-        assertThat(listed).contains(ROOT);
-        return listed;
-    }
-
-    private static boolean isListed(JavaClass type, Set<String> listed) {
-        return listed.contains(type.getPackageName())
-                || listed.contains(type.getName().replaceFirst("\\$.*", ""));
+    private boolean isListed(JavaClass type) {
+        return listed.contains(type.getName().replaceFirst("\\$.*", ""));
     }
 
     private static boolean isVisible(JavaClass type) {
