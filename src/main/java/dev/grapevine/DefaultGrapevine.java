@@ -2,7 +2,7 @@ package dev.grapevine;
 
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.internal.InternalNames;
+import dev.grapevine.internal.Trait;
 import dev.grapevine.lease.HeldLease;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.limit.BucketStore;
@@ -292,7 +292,7 @@ final class DefaultGrapevine implements Grapevine {
     @Deprecated
     public <T> Topic<T> topic(String name, Codec<T> codec, Order order) {
         Topic<T> topic = handles.topic(name, codec, order == Order.CAUSAL);
-        return InternalNames.isInternalTopic(name) ? topic : TracedTopic.of(topic, tracing);
+        return Trait.INTERNAL.appliesToTopic(name) ? topic : TracedTopic.of(topic, tracing);
     }
 
     @Override
@@ -304,7 +304,8 @@ final class DefaultGrapevine implements Grapevine {
     @SuppressWarnings("deprecation") // the released return type
     public <Q, R> Service<Q, R> service(String name, Codec<Q> requests, Codec<R> replies) {
         HandleRegistry.checkName("service", name);
-        return calls.service(name, requests, replies, InternalNames.isInternal(name) ? GrapevineTracing.NONE : tracing);
+        return calls.service(
+                name, requests, replies, Trait.INTERNAL.appliesToService(name) ? GrapevineTracing.NONE : tracing);
     }
 
     @Override

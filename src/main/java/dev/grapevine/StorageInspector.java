@@ -5,8 +5,8 @@ import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
-import dev.grapevine.internal.InternalNames;
 import dev.grapevine.internal.LogSanitizer;
+import dev.grapevine.internal.Trait;
 import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.runtime.store.StoreType;
 import dev.grapevine.storage.StorageException;
@@ -54,7 +54,7 @@ public final class StorageInspector {
                 }
             }
             String name = TypedValue.name(store.store());
-            String type = InternalNames.isSystemStore(name)
+            String type = Trait.ESSENTIAL.appliesToStore(name)
                     ? "internal"
                     : StoreType.labelOf(
                             store.store(), entries.at(0).getValue().winner().value());

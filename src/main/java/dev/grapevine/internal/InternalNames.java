@@ -1,11 +1,21 @@
 package dev.grapevine.internal;
 
-import java.util.List;
+import static dev.grapevine.internal.Trait.BOOKKEEPING;
+import static dev.grapevine.internal.Trait.BYPASSES_ZONE_RELAYS;
+import static dev.grapevine.internal.Trait.CONFIRMS_WITHOUT_DISK;
+import static dev.grapevine.internal.Trait.ESSENTIAL;
+import static dev.grapevine.internal.Trait.HIDDEN_FROM_PATTERNS;
+import static dev.grapevine.internal.Trait.INTERNAL;
+import static dev.grapevine.internal.Trait.REPORTS_INTERRUPTED_SHUTDOWN;
+import static java.util.Map.entry;
+
+import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Tells the library's own stores, services and topics from the application's. Reserved names are not refused, because
- * the integrations open theirs through the public API.
+ * The table of the library's own names and their {@linkplain Trait traits}. An exact name goes before a prefix. The names
+ * are stored and sent, and must not change. They are not refused, because the integrations use the public API.
  */
 @NullMarked
 public final class InternalNames {
@@ -16,56 +26,42 @@ public final class InternalNames {
     /** Carries users' STOMP messages. No pattern matches its prefix in any release, so no wildcard receives them. */
     public static final String STOMP_TOPIC = CACHE_PREFIX + "spring.stomp";
 
-    private static final String PREFIX = "grapevine.";
+    private static final Set<Trait> CACHE_TOPIC =
+            Set.of(INTERNAL, HIDDEN_FROM_PATTERNS, BYPASSES_ZONE_RELAYS, REPORTS_INTERRUPTED_SHUTDOWN);
 
-    private static final List<String> OF_VERTX = List.of("vertx.updates", "vertx.nodes", "vertx.consumers");
+    private static final Map<String, Set<Trait>> TOPICS = Map.ofEntries(
+            entry(STOMP_TOPIC, Set.of(INTERNAL, HIDDEN_FROM_PATTERNS)),
+            entry("spring.events", Set.of(HIDDEN_FROM_PATTERNS)),
+            entry("springCloudBus", Set.of(HIDDEN_FROM_PATTERNS)));
 
-    /** These carry the application's events, so they are traced. */
-    private static final List<String> EVENT_TOPICS = List.of("spring.events", "springCloudBus");
+    private static final String STORE_PREFIX = "grapevine.";
+    private static final Set<Trait> PREFIXED_STORE = Set.of(INTERNAL);
 
-    private static final List<String> SYSTEM_STORES = List.of(
-            "grapevine.jobs",
-            "grapevine.replicas",
-            "grapevine.horizons",
-            "grapevine.responders",
-            "grapevine.subscribers",
-            "grapevine.workers",
-            "grapevine.leases",
-            "vertx.nodes",
-            "vertx.consumers");
-
-    private static final List<String> LEASE_STORES =
-            List.of("grapevine.leases", "grapevine.once", "grapevine.schedules");
+    private static final Map<String, Set<Trait>> STORES = Map.ofEntries(
+            entry("grapevine.jobs", Set.of(INTERNAL, ESSENTIAL)),
+            entry("grapevine.replicas", Set.of(INTERNAL, ESSENTIAL)),
+            entry("grapevine.horizons", Set.of(INTERNAL, ESSENTIAL, BOOKKEEPING)),
+            entry("grapevine.responders", Set.of(INTERNAL, ESSENTIAL)),
+            entry("grapevine.subscribers", Set.of(INTERNAL, ESSENTIAL)),
+            entry("grapevine.workers", Set.of(INTERNAL, ESSENTIAL)),
+            entry("grapevine.leases", Set.of(INTERNAL, ESSENTIAL, CONFIRMS_WITHOUT_DISK, BOOKKEEPING)),
+            entry("grapevine.once", Set.of(INTERNAL, CONFIRMS_WITHOUT_DISK)),
+            entry("grapevine.schedules", Set.of(INTERNAL, CONFIRMS_WITHOUT_DISK, BOOKKEEPING)),
+            entry("vertx.nodes", Set.of(INTERNAL, ESSENTIAL)),
+            entry("vertx.consumers", Set.of(INTERNAL, ESSENTIAL)),
+            entry("vertx.updates", Set.of(INTERNAL)));
 
     private InternalNames() {}
 
-    /** Returns whether a store or a service belongs to the library. */
     public static boolean isInternal(String name) {
-        return name.startsWith(PREFIX) || OF_VERTX.contains(name);
+        return INTERNAL.appliesToStore(name);
     }
 
-    /** Returns whether a topic belongs to the library. */
-    public static boolean isInternalTopic(String topic) {
-        return topic.startsWith(CACHE_PREFIX);
+    static Set<Trait> traitsOfTopic(String topic) {
+        return TOPICS.getOrDefault(topic, topic.startsWith(CACHE_PREFIX) ? CACHE_TOPIC : Set.of());
     }
 
-    /** Returns whether a topic carries the evictions of a shared cache. */
-    public static boolean isEvictionTopic(String topic) {
-        return isInternalTopic(topic) && !topic.equals(STOMP_TOPIC);
-    }
-
-    /** Returns whether a topic's messages have a format of the library's, so that no pattern may match it. */
-    public static boolean isHiddenFromPatterns(String topic) {
-        return isInternalTopic(topic) || EVENT_TOPICS.contains(topic);
-    }
-
-    /** Returns whether the cluster depends on an internal store, which is then not listed, dropped or refused a write. */
-    public static boolean isSystemStore(String store) {
-        return SYSTEM_STORES.contains(store);
-    }
-
-    /** Returns whether a store holds leases, or the records that are written under them. */
-    public static boolean isLeaseStore(String store) {
-        return LEASE_STORES.contains(store);
+    static Set<Trait> traitsOfStore(String store) {
+        return STORES.getOrDefault(store, store.startsWith(STORE_PREFIX) ? PREFIXED_STORE : Set.of());
     }
 }

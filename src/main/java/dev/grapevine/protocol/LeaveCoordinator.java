@@ -3,6 +3,7 @@ package dev.grapevine.protocol;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.internal.Durations;
+import dev.grapevine.internal.Trait;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.ContextFrame;
@@ -14,10 +15,8 @@ import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
-import dev.grapevine.protocol.stores.replica.HorizonTable;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,10 +47,6 @@ final class LeaveCoordinator {
 
     /** How long a member with links waits for the others, which may be gone for good. Outlasts one dial timeout. */
     private static final long REDIAL_NANOS = 6_000_000_000L;
-
-    /** These stores are handed over, but hold nothing that the application wrote. */
-    private static final Set<String> BOOKKEEPING =
-            Set.of(HorizonTable.STORE, "grapevine.leases", "grapevine.schedules");
 
     /** The other cores of the node. */
     interface Cluster {
@@ -244,7 +239,7 @@ final class LeaveCoordinator {
         long left = 0;
         for (Map.Entry<String, DotSet> store : snapshot.entrySet()) {
             String name = TypedValue.name(store.getKey());
-            long alone = BOOKKEEPING.contains(name)
+            long alone = Trait.BOOKKEEPING.appliesToStore(name)
                     ? 0
                     : stores.registry().heldAlone(Map.of(store.getKey(), store.getValue()), cluster::stays, false);
             left += name.equals(JobFormat.STORE) ? countJobs(alone) : alone;

@@ -121,6 +121,7 @@ final class ArchitectureRules {
                         coresDoNotMeet(),
                         oneClassWritesThePeerTable(),
                         coresHaveNoCallbackSetters(),
+                        coresKnowNoFeatureByName(),
                         onlyTestsUseTheSimulation(),
                         vertxUsesOnlyThePublicApi(),
                         pipelinesStartAtTheEdges())
@@ -284,6 +285,16 @@ final class ArchitectureRules {
                 .should()
                 .haveRawParameterTypes(callback)
                 .as("cores have no callback setters");
+    }
+
+    private ArchRule coresKnowNoFeatureByName() {
+        return noClasses()
+                .that()
+                .resideInAPackage(within("protocol"))
+                .should()
+                .dependOnClassesThat()
+                .haveSimpleName("InternalNames")
+                .as("cores ask for traits, not for the names of features");
     }
 
     private ArchRule onlyTestsUseTheSimulation() {

@@ -35,6 +35,10 @@ final class Counterexamples {
                 "protocol.calls",
                 "dev.grapevine.protocol.peer.PeerTable table");
         breaks("cores have no callback setters", "protocol.calls", "void setCheck(Runnable check) {}");
+        breaks(
+                "cores ask for traits, not for the names of features",
+                "protocol.calls",
+                "dev.grapevine.internal.InternalNames names");
         breaks("every package has a place in the order", "attic", "Object anything");
         breaks("packages are free of cycles", "codec", "fixture.topic.CyclePartner partner");
         sourceByClass.put(

@@ -1,6 +1,6 @@
 package dev.grapevine.protocol.frame;
 
-import dev.grapevine.internal.InternalNames;
+import dev.grapevine.internal.Trait;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -46,7 +46,7 @@ public final class PatternIndex {
         }
         String topic = StreamName.topic(stream);
         List<String> found = new ArrayList<>();
-        if (!InternalNames.isHiddenFromPatterns(topic)) {
+        if (!Trait.HIDDEN_FROM_PATTERNS.appliesToTopic(topic)) {
             root(stream).collect(PatternSyntax.tokens(topic), 0, found);
         }
         return found;

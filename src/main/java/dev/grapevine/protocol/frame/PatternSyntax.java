@@ -1,6 +1,6 @@
 package dev.grapevine.protocol.frame;
 
-import dev.grapevine.internal.InternalNames;
+import dev.grapevine.internal.Trait;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +51,7 @@ public final class PatternSyntax {
                 return false;
             }
         }
-        return at == topic.length() && !InternalNames.isHiddenFromPatterns(topic);
+        return at == topic.length() && !Trait.HIDDEN_FROM_PATTERNS.appliesToTopic(topic);
     }
 
     static String[] tokens(String name) {

@@ -4,7 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.internal.Durations;
-import dev.grapevine.internal.InternalNames;
+import dev.grapevine.internal.Trait;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
@@ -304,7 +304,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
         }
         Mono<Void> call = whenOpen(opened -> opened.publishes.submit(flow, priority, payload));
         String topic = StreamName.topic(flow.stream());
-        return InternalNames.isInternalTopic(topic) ? call : watched("a message to '" + topic + "'", call);
+        return Trait.INTERNAL.appliesToTopic(topic) ? call : watched("a message to '" + topic + "'", call);
     }
 
     private Mono<Void> watched(String description, Mono<Void> call) {
@@ -320,7 +320,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
         Function<Stages, Mono<Void>> session =
                 open -> PublishSession.create(topic, priority, source, open.admission, sources, feedback);
         Mono<Void> call = calls(priority).track(0, () -> whenOpen(session));
-        return reminder == null || InternalNames.isInternalTopic(StreamName.topic(topic))
+        return reminder == null || Trait.INTERNAL.appliesToTopic(StreamName.topic(topic))
                 ? call
                 : reminder.watchSubscription("publishAll to '" + StreamName.topic(topic) + "'", call);
     }
@@ -516,7 +516,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
             bufferedBytes.addAndGet(write.weight());
         }
         String store = TypedValue.name(write.store());
-        if (!isPresence(write.input()) && !InternalNames.isInternal(store)) {
+        if (!isPresence(write.input()) && !Trait.INTERNAL.appliesToStore(store)) {
             earlyWrite.accept(store);
         }
         return true;

@@ -5,8 +5,8 @@ import dev.grapevine.crdt.HeapWeights;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
-import dev.grapevine.internal.InternalNames;
 import dev.grapevine.internal.LogSanitizer;
+import dev.grapevine.internal.Trait;
 import dev.grapevine.replicated.StateFullException;
 import dev.grapevine.runtime.ingress.StateBudget;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ record GrowthGuard(String name, StoreType type, StateBudget budget) {
         Siblings replaced = entries.get(key);
         long growth = replaced == null ? weight : weight - freed(key, replaced, value);
         boolean isAllowed = replaced != null && (growth <= 0 || budget.fits(growth));
-        if (!isAllowed && !InternalNames.isSystemStore(name)) {
+        if (!isAllowed && !Trait.ESSENTIAL.appliesToStore(name)) {
             throw new StateFullException("Cannot write to '" + LogSanitizer.sanitize(name) + "': " + budget.refuse());
         }
     }

@@ -3,8 +3,8 @@ package dev.grapevine.runtime.store;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
-import dev.grapevine.internal.InternalNames;
 import dev.grapevine.internal.LogSanitizer;
+import dev.grapevine.internal.Trait;
 import dev.grapevine.protocol.jobs.JobFormat;
 import dev.grapevine.replicated.StoreStats;
 import java.util.Comparator;
@@ -61,7 +61,8 @@ public final class StoreCatalog {
         bytes.addAndGet(weight - (before == null ? 0 : before.bytes));
     }
 
-    @Nullable StoreStats get(String store) {
+    @Nullable
+    StoreStats get(String store) {
         return stores.get(store);
     }
 
@@ -70,7 +71,7 @@ public final class StoreCatalog {
         Map<Stats, Stats> merged =
                 new TreeMap<>(Comparator.comparing(Stats::name).thenComparing(Stats::type));
         for (Stats stats : stores.values()) {
-            if (!InternalNames.isSystemStore(stats.name)) {
+            if (!Trait.ESSENTIAL.appliesToStore(stats.name)) {
                 merged.merge(stats, stats, Stats::plus);
             }
         }

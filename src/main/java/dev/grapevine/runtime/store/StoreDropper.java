@@ -4,8 +4,8 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
-import dev.grapevine.internal.InternalNames;
 import dev.grapevine.internal.LogSanitizer;
+import dev.grapevine.internal.Trait;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.replicated.StoreStats;
 import dev.grapevine.runtime.ingress.WriteIngress;
@@ -41,7 +41,7 @@ public final class StoreDropper {
 
     /** See {@code Grapevine.dropStore}. */
     public Mono<Boolean> drop(String name) {
-        if (InternalNames.isSystemStore(name)) {
+        if (Trait.ESSENTIAL.appliesToStore(name)) {
             return Mono.error(new IllegalArgumentException("Cannot drop '" + name + "': it is an internal store"));
         }
         return ingress.inTurn(WriteScope.READ, () -> ingress.onEventLoop(Mono.fromRunnable(views::weighAll)))

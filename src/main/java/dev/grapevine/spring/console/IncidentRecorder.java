@@ -1,6 +1,6 @@
 package dev.grapevine.spring.console;
 
-import dev.grapevine.internal.InternalNames;
+import dev.grapevine.internal.Trait;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
@@ -112,7 +112,7 @@ final class IncidentRecorder implements GrapevineObserver {
     /** The library's own calls expect missing responders. */
     @Override
     public void requestEnded(String service, CallOutcome outcome, long nanos) {
-        if (outcome == CallOutcome.NO_RESPONDER && !InternalNames.isInternal(service)) {
+        if (outcome == CallOutcome.NO_RESPONDER && !Trait.INTERNAL.appliesToService(service)) {
             record("unserved", service, 1);
         }
     }

@@ -3,8 +3,8 @@ package dev.grapevine.protocol.stores.quorum;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.crdt.TypedValue;
-import dev.grapevine.internal.InternalNames;
 import dev.grapevine.internal.Invariants;
+import dev.grapevine.internal.Trait;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.AppliedQuery;
@@ -223,8 +223,8 @@ public final class ConfirmationCoordinator {
     }
 
     /**
-     * Answers a peer's query with the store's context. If the disk has failed, a query about leases is answered from
-     * memory and without a vote, so that leases under {@code all()} continue on the other members. Leavers count each
+     * Answers a peer's query with the store's context. If the disk has failed, queries about some stores are answered from
+     * memory and without a vote, so that their calls under {@code all()} continue on the other members. Leavers count each
      * other's answers as votes, so they wait for the disk.
      */
     public void answer(Origin from, AppliedQuery query, Time now, Effects out) {
@@ -233,7 +233,7 @@ public final class ConfirmationCoordinator {
         boolean isFromMemory = !isConfirmable
                 && !stores.journal().isWorking()
                 && !tracker.hasLeft()
-                && InternalNames.isLeaseStore(TypedValue.name(query.store()));
+                && Trait.CONFIRMS_WITHOUT_DISK.appliesToStore(TypedValue.name(query.store()));
         Applied answer = new Applied(
                 query.store(),
                 query.number(),

@@ -3,7 +3,7 @@ package dev.grapevine.protocol.stores.readiness;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.TypedValue;
-import dev.grapevine.internal.InternalNames;
+import dev.grapevine.internal.Trait;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Time;
@@ -40,7 +40,7 @@ final class EarlyRemovals {
         removedAt.remove(slot);
         if (write.value() == null
                 && removedAt.size() < MAX_KEYS
-                && !InternalNames.isInternal(TypedValue.name(slot.store))) {
+                && !Trait.INTERNAL.appliesToStore(TypedValue.name(slot.store))) {
             removedAt.put(slot, now.wallMillis());
         }
     }

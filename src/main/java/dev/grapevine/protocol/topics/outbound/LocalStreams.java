@@ -2,7 +2,7 @@ package dev.grapevine.protocol.topics.outbound;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
-import dev.grapevine.internal.InternalNames;
+import dev.grapevine.internal.Trait;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame;
@@ -310,11 +310,10 @@ public final class LocalStreams {
             tree.push(stream, run, -1, out);
             return;
         }
-        // A slow relay would hold an eviction beyond its writer's wait, and healthy members would serve stale values.
         boolean isRelayed = zones.isUsed()
                 && !stream.isCritical()
                 && run instanceof Publications
-                && !InternalNames.isEvictionTopic(stream.topic());
+                && !Trait.BYPASSES_ZONE_RELAYS.appliesToTopic(stream.topic());
         if (isRelayed) {
             zones.send(
                     (Publications) run,
