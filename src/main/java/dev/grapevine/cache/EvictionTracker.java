@@ -1,5 +1,6 @@
 package dev.grapevine.cache;
 
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.Origin;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -117,9 +118,7 @@ final class EvictionTracker {
 
     private Progress of(Origin publisher) {
         Progress progress = publishers.computeIfAbsent(publisher, absent -> new Progress());
-        if (publishers.size() > MAX_PUBLISHERS) {
-            publishers.remove(publishers.keySet().iterator().next());
-        }
+        BoundedMaps.evictEldest(publishers.keySet(), MAX_PUBLISHERS);
         return progress;
     }
 }

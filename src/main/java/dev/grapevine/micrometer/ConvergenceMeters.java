@@ -1,5 +1,6 @@
 package dev.grapevine.micrometer;
 
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.replicated.Comparison;
 import io.micrometer.core.instrument.Clock;
@@ -31,11 +32,7 @@ final class ConvergenceMeters {
 
     synchronized void compared(Comparison comparison) {
         Key key = new Key(comparison.map(), comparison.peer());
-        latest.remove(key);
-        latest.put(key, comparison);
-        if (latest.size() > MAX_COMPARISONS) {
-            latest.remove(latest.keySet().iterator().next());
-        }
+        BoundedMaps.putLast(latest, key, comparison, MAX_COMPARISONS);
     }
 
     synchronized void memberGone(Origin member) {

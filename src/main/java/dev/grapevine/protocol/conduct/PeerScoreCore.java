@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.conduct;
 
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.DisseminationFrame;
@@ -263,9 +264,7 @@ public final class PeerScoreCore {
         Ban before = bans.remove(peer.id());
         int count = before == null ? 1 : Math.min(MAX_BAN_FACTOR, before.count + 1);
         bans.put(peer.id(), new Ban(count, now.nanos() + (long) count * BAN_SECONDS * 1_000_000_000L));
-        if (bans.size() > MAX_OFFENDERS) {
-            bans.remove(bans.keySet().iterator().next());
-        }
+        BoundedMaps.evictEldest(bans.keySet(), MAX_OFFENDERS);
         return offence;
     }
 

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.health;
 
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
@@ -184,13 +185,10 @@ public final class HealthCore {
         unsettled = true;
         FlapHistory history = watched.remove(member.id());
         if (history == null) {
-            if (watched.size() >= MAX_WATCHED) {
-                watched.remove(watched.keySet().iterator().next());
-            }
             history = new FlapHistory(member);
         }
         history.member = member;
-        watched.put(member.id(), history);
+        BoundedMaps.put(watched, member.id(), history, MAX_WATCHED);
         return history;
     }
 

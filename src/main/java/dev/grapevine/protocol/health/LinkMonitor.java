@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.health;
 
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
@@ -146,10 +147,7 @@ public final class LinkMonitor {
         Peer peer = peers.remove(origin);
         if (peer != null && (peer.pings.isLate() || peer.lag.isSkipped())) {
             peer.reported = new Effect.LinkChanged(origin, LinkState.STALLED, false);
-            removed.put(origin, peer);
-            if (removed.size() > MAX_REMOVED) {
-                removed.remove(removed.keySet().iterator().next());
-            }
+            BoundedMaps.put(removed, origin, peer, MAX_REMOVED);
         }
     }
 

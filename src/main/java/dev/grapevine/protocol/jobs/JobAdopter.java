@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.jobs;
 
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.internal.Hashes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallName;
@@ -79,11 +80,7 @@ final class JobAdopter {
     }
 
     void sessionEnded(SessionEnded ended) {
-        formerPeers.remove(ended.peer());
-        formerPeers.put(ended.peer(), ended);
-        if (formerPeers.size() > MAX_FORMER_PEERS) {
-            formerPeers.remove(formerPeers.keySet().iterator().next());
-        }
+        BoundedMaps.putLast(formerPeers, ended.peer(), ended, MAX_FORMER_PEERS);
     }
 
     /**

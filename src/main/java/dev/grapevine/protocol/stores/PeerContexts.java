@@ -3,6 +3,7 @@ package dev.grapevine.protocol.stores;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotRange;
 import dev.grapevine.crdt.DotSet;
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.Origin;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -39,10 +40,7 @@ final class PeerContexts {
             return false;
         }
         heard.replaceAll((other, reported) -> reported.equals(context) ? context : reported);
-        heard.put(peer, context);
-        if (heard.size() > MAX_PEERS) {
-            heard.remove(heard.keySet().iterator().next());
-        }
+        BoundedMaps.put(heard, peer, context, MAX_PEERS);
         return true;
     }
 

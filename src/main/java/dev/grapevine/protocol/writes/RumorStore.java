@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.writes;
 
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.protocol.frame.EpidemicFrame.Name;
 import dev.grapevine.protocol.rumor.RumorSettings;
 import java.util.ArrayList;
@@ -111,10 +112,6 @@ final class RumorStore {
     /** Remembers the identifier of an inactive rumor. */
     void remember(Name name) {
         cold.add(name);
-        if (cold.size() > maxKnown) {
-            Iterator<Name> eldest = cold.iterator();
-            eldest.next();
-            eldest.remove();
-        }
+        BoundedMaps.evictEldest(cold, maxKnown);
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.call;
 
+import dev.grapevine.internal.BoundedMaps;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -36,11 +37,7 @@ final class LogThrottle {
         if (due != null && now - due < 0) {
             return 0;
         }
-        nextAt.remove(kind);
-        nextAt.put(kind, now + INTERVAL_NANOS);
-        if (nextAt.size() > MAX_KINDS) {
-            nextAt.remove(nextAt.keySet().iterator().next());
-        }
+        BoundedMaps.putLast(nextAt, kind, now + INTERVAL_NANOS, MAX_KINDS);
         return count;
     }
 

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.store;
 
 import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.replicated.Comparison;
@@ -41,10 +42,7 @@ public final class ComparisonView {
                 at(compared.differsSince()),
                 at(compared.equalAt()));
         synchronized (latest) {
-            latest.put(new MapAndPeer(comparison.map(), comparison.peer()), comparison);
-            if (latest.size() > MAX_LATEST) {
-                latest.remove(latest.keySet().iterator().next());
-            }
+            BoundedMaps.put(latest, new MapAndPeer(comparison.map(), comparison.peer()), comparison, MAX_LATEST);
         }
         sink.tryEmitNext(comparison);
         return comparison;

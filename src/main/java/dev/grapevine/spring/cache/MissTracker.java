@@ -1,6 +1,7 @@
 package dev.grapevine.spring.cache;
 
 import dev.grapevine.cache.SharedCache.Load;
+import dev.grapevine.internal.BoundedMaps;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -42,14 +43,10 @@ final class MissTracker {
         Misses open = misses.get(key);
         if (open == null || now - open.expiresAt > 0) {
             open = new Misses(load, now);
-            misses.remove(key);
-            misses.put(key, open);
+            BoundedMaps.putLast(misses, key, open, MAX_KEYS);
         }
         if (open.unanswered++ == 0) {
             open.oldest = load;
-        }
-        if (misses.size() > MAX_KEYS) {
-            misses.remove(misses.keySet().iterator().next());
         }
     }
 

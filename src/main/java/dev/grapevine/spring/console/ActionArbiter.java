@@ -2,6 +2,7 @@ package dev.grapevine.spring.console;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.Member;
 import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.RequestService;
@@ -63,9 +64,7 @@ final class ActionArbiter {
 
     private synchronized boolean grant(String key) {
         boolean isFirst = isArbiter(node.self(), key) && claimed.add(key);
-        if (claimed.size() > MAX_KEYS) {
-            claimed.remove(claimed.iterator().next());
-        }
+        BoundedMaps.evictEldest(claimed, MAX_KEYS);
         return isFirst;
     }
 }

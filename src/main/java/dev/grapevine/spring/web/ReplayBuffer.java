@@ -1,6 +1,7 @@
 package dev.grapevine.spring.web;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Priority;
@@ -376,10 +377,7 @@ final class ReplayBuffer<T> {
 
     private void remember(Stream stream) {
         if (stream.lostAt != 0 && stream.head > 0) {
-            forgotten.put(stream.key, stream);
-        }
-        if (forgotten.size() > MAX_FORGOTTEN) {
-            forgotten.remove(forgotten.keySet().iterator().next());
+            BoundedMaps.put(forgotten, stream.key, stream, MAX_FORGOTTEN);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.stores.replica;
 
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Time;
@@ -33,15 +34,12 @@ public final class DeadMembers {
     }
 
     public void memberChanged(Origin member, MemberStatus status, Time now) {
-        if (status == MemberStatus.LEFT && left.add(member) && left.size() > capacity) {
-            left.remove(left.iterator().next());
+        if (status == MemberStatus.LEFT && left.add(member)) {
+            BoundedMaps.evictEldest(left, capacity);
         }
         lost.remove(member);
         if (status == MemberStatus.DEAD) {
-            lost.put(member, now.nanos());
-            if (lost.size() > capacity) {
-                lost.remove(lost.keySet().iterator().next());
-            }
+            BoundedMaps.put(lost, member, now.nanos(), capacity);
         }
     }
 

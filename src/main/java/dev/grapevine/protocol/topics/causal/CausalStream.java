@@ -2,11 +2,11 @@ package dev.grapevine.protocol.topics.causal;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.topics.causal.CausalEnvelope.Cause;
 import dev.grapevine.protocol.topics.stream.Limits;
 import java.util.ArrayDeque;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -148,13 +148,7 @@ final class CausalStream {
 
     /** Stops waiting for a publisher, as long as its delivered position stays the same. */
     void skip(Origin publisher, long deliveredOfPublisher) {
-        skipped.remove(publisher);
-        skipped.put(publisher, deliveredOfPublisher);
-        if (skipped.size() > Limits.SKIPPED_PUBLISHERS) {
-            Iterator<Origin> eldest = skipped.keySet().iterator();
-            eldest.next();
-            eldest.remove();
-        }
+        BoundedMaps.putLast(skipped, publisher, deliveredOfPublisher, Limits.SKIPPED_PUBLISHERS);
     }
 
     /** Returns whether a publisher was skipped, and nothing of it has been delivered since. */

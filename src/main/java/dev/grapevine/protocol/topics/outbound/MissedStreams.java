@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.topics.outbound;
 
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.topics.stream.Limits;
 import java.util.Iterator;
@@ -28,9 +29,7 @@ final class MissedStreams {
 
     void died(Origin member, int maxMembers, long now) {
         absences.put(member, new Absence(new LinkedHashMap<>(starts(member)), now + MAX_ABSENCE_NANOS));
-        if (absences.size() > maxMembers) {
-            absences.remove(absences.keySet().iterator().next());
-        }
+        BoundedMaps.evictEldest(absences.keySet(), maxMembers);
     }
 
     void linkUp(Origin member, long now) {

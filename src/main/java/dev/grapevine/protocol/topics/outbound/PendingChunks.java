@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.topics.outbound;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Chunk;
@@ -96,10 +97,7 @@ final class PendingChunks {
             return next.answer();
         }
         if (end < message.length()) {
-            pinned.put(id, message);
-        }
-        if (pinned.size() > Limits.TRANSFERS_PER_PEER) {
-            pinned.remove(pinned.keySet().iterator().next());
+            BoundedMaps.put(pinned, id, message, Limits.TRANSFERS_PER_PEER);
         }
         Bytes part = message.slice(request.offset(), request.length());
         return new Chunk(request.origin(), request.topic(), request.sequence(), request.offset(), part);

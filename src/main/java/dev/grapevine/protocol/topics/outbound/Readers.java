@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.topics.outbound;
 
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effects;
@@ -8,7 +9,6 @@ import dev.grapevine.protocol.topics.stream.RetainedRuns;
 import dev.grapevine.protocol.topics.stream.RetainedWindow;
 import dev.grapevine.protocol.topics.stream.Topology;
 import java.util.Collection;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -127,7 +127,8 @@ final class Readers {
         RemoteReader reader = last == null ? unlinked.remove(member) : last;
         // A member that arrived in partial-view mode may have no reader, and may return in a full mesh.
         if (reader != null || (topology.wasEverPartial() && !removed.containsKey(member))) {
-            keep(member, reader == null ? new StreamStarts(new long[0], 0) : reader.starts(), removed, maxRemoved());
+            StreamStarts starts = reader == null ? new StreamStarts(new long[0], 0) : reader.starts();
+            BoundedMaps.put(removed, member, starts, maxRemoved());
             while (removed.values().stream().mapToLong(StreamStarts::size).sum() > MAX_REMOVED_STARTS) {
                 removed.remove(removed.keySet().iterator().next());
             }
@@ -160,15 +161,6 @@ final class Readers {
     }
 
     private void remember(RemoteReader reader) {
-        keep(reader.origin(), reader, unlinked, Limits.UNLINKED_PEERS);
-    }
-
-    private static <V> void keep(Origin peer, V what, Map<Origin, V> kept, int max) {
-        kept.put(peer, what);
-        if (kept.size() > max) {
-            Iterator<V> eldest = kept.values().iterator();
-            eldest.next();
-            eldest.remove();
-        }
+        BoundedMaps.put(unlinked, reader.origin(), reader, Limits.UNLINKED_PEERS);
     }
 }
