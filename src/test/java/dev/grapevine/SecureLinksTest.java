@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.spring.GrapevineEndpoint;
+import dev.grapevine.spring.EndpointView;
 import dev.grapevine.tls.Certificates;
 import dev.grapevine.tls.Distrust;
 import dev.grapevine.tls.Tls;
@@ -134,7 +134,7 @@ class SecureLinksTest extends SecureNodes {
             awaitRefusal("its certificate is for [stock]");
             await("a warning", () -> log.lines().stream().anyMatch(line -> line.contains(" expires at ")));
             String shown = log.lines() + " " + tls + " " + tls.material() + " " + first.currentTls() + " "
-                    + new GrapevineEndpoint(first).view();
+                    + EndpointView.of(first);
             String key = Base64.getEncoder()
                     .encodeToString(own.getKeyPair().getPrivate().getEncoded());
             assertThat(shown)

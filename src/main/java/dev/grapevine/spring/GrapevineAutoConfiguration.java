@@ -42,6 +42,8 @@ import org.springframework.core.env.Environment;
  *
  * <p>Closing a child context drains its workers and responders. If the parent is closing too, the node leaves first,
  * and that drain counts toward the shutdown timeout.
+ *
+ * @hidden
  */
 @AutoConfiguration
 @Conditional(OnEnabled.class)
@@ -55,9 +57,6 @@ public class GrapevineAutoConfiguration {
      * events, Spring Cloud Bus, caches and browser streams.
      */
     public static final String SCHEDULER = "grapevineScheduler";
-
-    /** Creates the configuration; Spring calls this. */
-    public GrapevineAutoConfiguration() {}
 
     /** Runs before any property is bound, since a warning may explain why binding fails. */
     @Bean
@@ -119,15 +118,11 @@ public class GrapevineAutoConfiguration {
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     GrapevineLifecycle grapevineTransportLifecycle(
             ManagedNode node, GrapevineTlsProperties tls, ApplicationContext context) {
-        return GrapevineLifecycle.transport(node)
-                .blocking()
-                .checking(() -> {
-                    // Mocks and simulated nodes open no port.
-                    if (!node.isMock() && !context.containsBean("grapevineSimulatedNode")) {
-                        TlsRequirement.check(node.grapevine(), tls, context.getEnvironment());
-                    }
-                })
-                .withoutStopping(node);
+        return GrapevineLifecycle.transport(node, () -> {
+            if (!context.containsBean("grapevineSimulatedNode")) { // which opens no port
+                TlsRequirement.check(node.grapevine(), tls, context.getEnvironment());
+            }
+        });
     }
 
     /** Stops the node at the end of shutdown. */
@@ -137,7 +132,7 @@ public class GrapevineAutoConfiguration {
             ManagedNode node, ConfigurableApplicationContext context, ObjectProvider<PendingSends> pending) {
         NodeStopper stopper =
                 new NodeStopper(node.grapevine(), context, pending.stream().toList());
-        return GrapevineLifecycle.last(node.step(grapevine -> stopper.stop())).blocking();
+        return GrapevineLifecycle.last(node.step(grapevine -> stopper.stop()));
     }
 
     /** Joins the cluster late in startup and leaves it early in shutdown. */

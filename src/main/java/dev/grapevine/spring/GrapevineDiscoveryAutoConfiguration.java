@@ -28,6 +28,8 @@ import reactor.core.publisher.Mono;
  * <p>The node queries the {@code ReactiveDiscoveryClient} every 10 s. If that client is absent or returns no instances,
  * the node queries the blocking {@code DiscoveryClient}, and interrupts the call after 5 s. After a failure or timeout,
  * the node keeps its previous seeds and retries.
+ *
+ * @hidden
  */
 @AutoConfiguration(before = GrapevineAutoConfiguration.class)
 @Conditional(OnEnabled.class)
@@ -38,19 +40,10 @@ public class GrapevineDiscoveryAutoConfiguration {
     /** The instance metadata key for the node's port, if it differs from the default. */
     static final String PORT = "grapevine-port";
 
-    /** Creates the configuration; Spring calls this. */
-    public GrapevineDiscoveryAutoConfiguration() {}
-
     /**
      * Looks up the instances of services, with the blocking client only if the reactive one finds none. The presence of
      * a reactive client is not enough to choose it: with WebFlux there always is a composite, even if no registry is
-     * behind it.
-     *
-     * @param reactiveClient the application's reactive discovery
-     * @param blockingClient the application's blocking discovery
-     * @param environment may disable discovery
-     * @param pools provides the blocking client's thread
-     * @return the registry, or null if the application has no discovery
+     * behind it. Null if the application has no discovery.
      */
     @Bean
     @Lazy

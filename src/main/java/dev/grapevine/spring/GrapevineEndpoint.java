@@ -20,30 +20,21 @@ import org.springframework.boot.actuate.endpoint.annotation.Selector;
 
 /** The read-only {@code grapevine} actuator endpoint, which exposes this instance's view of the cluster. */
 @Endpoint(id = "grapevine", defaultAccess = Access.READ_ONLY)
-public final class GrapevineEndpoint {
+final class GrapevineEndpoint {
 
     private final Grapevine grapevine;
 
-    /**
-     * Creates an endpoint for a node.
-     *
-     * @param grapevine the node
-     */
-    public GrapevineEndpoint(Grapevine grapevine) {
+    GrapevineEndpoint(Grapevine grapevine) {
         this.grapevine = grapevine;
     }
 
-    /**
-     * Returns this instance's view of the cluster.
-     *
-     * @return the view, which has no members until the node is bound
-     */
+    /** Returns the view, which has no members until the node is bound. */
     @ReadOperation
     @SuppressWarnings("deprecation") // the view exposes the deprecated accessors for compatibility
     public View view() {
         NodeState state = grapevine.state();
         if (state == NodeState.NEW) {
-            return new View(grapevine.cluster(), state, null, null, null, List.of(), null, List.of());
+            return new View(grapevine.cluster(), state, null, null, null, List.of(), null, List.of(), null);
         }
         List<MemberView> members = grapevine.members().stream().map(this::shown).toList();
         JoinState join = grapevine.currentJoinState().orElse(null);
@@ -61,12 +52,7 @@ public final class GrapevineEndpoint {
                 grapevine.currentStorage().orElse(null));
     }
 
-    /**
-     * Returns one member.
-     *
-     * @param member the member's id, or its name if that is unique
-     * @return the member, or null if none or several match
-     */
+    /** Returns the member with this id or name, or null if none or several match. */
     @ReadOperation
     public @Nullable MemberView member(@Selector String member) {
         List<Member> found = grapevine.members().stream()
@@ -86,20 +72,8 @@ public final class GrapevineEndpoint {
         return MemberView.of(member, names);
     }
 
-    /**
-     * An instance's view of the cluster.
-     *
-     * @param cluster the cluster name
-     * @param state the node's lifecycle state
-     * @param joinState the node's join state; null if unavailable
-     * @param health the node's health; null if unavailable
-     * @param self this instance; null until the node is bound
-     * @param members the members, including this one
-     * @param filling the progress of the initial sync; null until the node is bound
-     * @param comparisons the latest anti-entropy comparisons of this node's maps with its peers'
-     * @param storage the status of the storage; null without storage, and until the node is bound
-     */
-    public record View(
+    /** The nullable components are absent until the node is bound, and {@code storage} also if there is none. */
+    record View(
             String cluster,
             NodeState state,
             @Nullable JoinState joinState,
@@ -108,65 +82,10 @@ public final class GrapevineEndpoint {
             List<MemberView> members,
             @Nullable Filling filling,
             List<ComparisonView> comparisons,
-            @Nullable StorageStatus storage) {
+            @Nullable StorageStatus storage) {}
 
-        /**
-         * Creates a view without storage.
-         *
-         * @param cluster see {@link #cluster()}
-         * @param state see {@link #state()}
-         * @param joinState see {@link #joinState()}
-         * @param health see {@link #health()}
-         * @param self see {@link #self()}
-         * @param members see {@link #members()}
-         * @param filling see {@link #filling()}
-         * @param comparisons see {@link #comparisons()}
-         */
-        public View(
-                String cluster,
-                NodeState state,
-                @Nullable JoinState joinState,
-                @Nullable HealthView health,
-                @Nullable MemberView self,
-                List<MemberView> members,
-                @Nullable Filling filling,
-                List<ComparisonView> comparisons) {
-            this(cluster, state, joinState, health, self, members, filling, comparisons, null);
-        }
-
-        /**
-         * Creates a view without initial sync progress or comparisons.
-         *
-         * @param cluster see {@link #cluster()}
-         * @param state see {@link #state()}
-         * @param joinState see {@link #joinState()}
-         * @param health see {@link #health()}
-         * @param self see {@link #self()}
-         * @param members see {@link #members()}
-         */
-        public View(
-                String cluster,
-                NodeState state,
-                @Nullable JoinState joinState,
-                @Nullable HealthView health,
-                @Nullable MemberView self,
-                List<MemberView> members) {
-            this(cluster, state, joinState, health, self, members, null, List.of());
-        }
-    }
-
-    /**
-     * An instance's health.
-     *
-     * @param score the Lifeguard local health score, from 0 (probes are answered in time) to 8
-     * @param isolated whether the instance sees no other member although it expects some
-     * @param flapping members that repeatedly disappear and return; they may be absent now
-     * @param linksFlapping whether the links to at least half of the peers fail repeatedly
-     * @param diverged maps whose content differs from a peer's although both have applied the same writes
-     * @param relayed members without a direct link, to which topic messages are relayed through other members
-     * @param clocksAhead members whose wall clocks are more than a minute ahead of this instance's
-     */
-    public record HealthView(
+    /** A {@link NodeHealth} as JSON. */
+    record HealthView(
             int score,
             boolean isolated,
             List<MemberView> flapping,
@@ -174,18 +93,6 @@ public final class GrapevineEndpoint {
             List<String> diverged,
             List<MemberView> relayed,
             List<MemberView> clocksAhead) {
-
-        /**
-         * Creates a view with no diverged maps, relayed members or clocks that are ahead.
-         *
-         * @param score see {@link #score()}
-         * @param isolated see {@link #isolated()}
-         * @param flapping see {@link #flapping()}
-         * @param linksFlapping see {@link #linksFlapping()}
-         */
-        public HealthView(int score, boolean isolated, List<MemberView> flapping, boolean linksFlapping) {
-            this(score, isolated, flapping, linksFlapping, List.of(), List.of(), List.of());
-        }
 
         static HealthView of(NodeHealth health) {
             return new HealthView(
@@ -199,18 +106,8 @@ public final class GrapevineEndpoint {
         }
     }
 
-    /**
-     * The result of the latest anti-entropy comparison of a map between this instance and a peer.
-     *
-     * @param map see {@link Comparison#map()}
-     * @param peer the peer's id, as in {@link MemberView#id()}
-     * @param at see {@link Comparison#at()}
-     * @param missingHere see {@link Comparison#missingHere()}
-     * @param missingThere see {@link Comparison#missingThere()}
-     * @param differsSince see {@link Comparison#differsSince()}
-     * @param equalAt see {@link Comparison#equalAt()}
-     */
-    public record ComparisonView(
+    /** A {@link Comparison} as JSON, with the peer's id. */
+    record ComparisonView(
             String map,
             String peer,
             Instant at,
@@ -231,18 +128,8 @@ public final class GrapevineEndpoint {
         }
     }
 
-    /**
-     * A member of the cluster.
-     *
-     * @param id the member id, as 32 hexadecimal digits
-     * @param epoch the epoch, which distinguishes restarts of the same member
-     * @param name the display name
-     * @param address the address that peers connect to
-     * @param zone the failure domain; empty if unknown
-     * @param metadata the member's metadata
-     * @param certificateNames the names in the member's certificate; empty without TLS or without a link to the member
-     */
-    public record MemberView(
+    /** @param certificateNames the names in the member's certificate; empty without TLS or without a link to the member */
+    record MemberView(
             String id,
             long epoch,
             String name,
@@ -250,21 +137,6 @@ public final class GrapevineEndpoint {
             String zone,
             Map<String, String> metadata,
             Set<String> certificateNames) {
-
-        /**
-         * Creates a view without certificate names.
-         *
-         * @param id see {@link #id()}
-         * @param epoch see {@link #epoch()}
-         * @param name see {@link #name()}
-         * @param address see {@link #address()}
-         * @param zone see {@link #zone()}
-         * @param metadata see {@link #metadata()}
-         */
-        public MemberView(
-                String id, long epoch, String name, String address, String zone, Map<String, String> metadata) {
-            this(id, epoch, name, address, zone, metadata, Set.of());
-        }
 
         static MemberView of(Member member) {
             return of(member, Set.of());

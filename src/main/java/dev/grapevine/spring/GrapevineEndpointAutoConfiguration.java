@@ -10,12 +10,15 @@ import org.springframework.boot.actuate.autoconfigure.endpoint.expose.EndpointEx
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 
-/** Auto-configures the {@link GrapevineEndpoint} if the actuator is present and the endpoint is exposed. */
+/**
+ * Auto-configures the {@link GrapevineEndpoint} if the actuator is present and the endpoint is exposed.
+ *
+ * @hidden
+ */
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
 @ConditionalOnClass(
         name = {
@@ -24,13 +27,9 @@ import org.springframework.core.env.Environment;
         })
 public class GrapevineEndpointAutoConfiguration {
 
-    /** Creates the configuration; Spring calls this. */
-    public GrapevineEndpointAutoConfiguration() {}
-
     @Bean
     @ConditionalOnBean(Grapevine.class)
     @ConditionalOnAvailableEndpoint
-    @ConditionalOnMissingBean
     GrapevineEndpoint grapevineEndpoint(Grapevine grapevine) {
         return new GrapevineEndpoint(grapevine);
     }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.web.annotation.EndpointWebExtension;
 
-/** Adds the links, queues and scheduled tasks to the endpoint's JSON. {@link GrapevineEndpoint.View} is a public record, and cannot grow. */
+/** Adds the links, queues and scheduled tasks to the endpoint's JSON. */
 @EndpointWebExtension(endpoint = GrapevineEndpoint.class)
 final class GrapevineEndpointWebExtension {
 

@@ -10,7 +10,11 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.context.annotation.Bean;
 
-/** Auto-configures the {@code grapevine} health indicator if Spring Boot's health support is present. */
+/**
+ * Auto-configures the {@code grapevine} health indicator if Spring Boot's health support is present.
+ *
+ * @hidden
+ */
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
 @ConditionalOnClass(
         name = {
@@ -18,9 +22,6 @@ import org.springframework.context.annotation.Bean;
             "org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator"
         })
 public class GrapevineHealthAutoConfiguration {
-
-    /** Creates the configuration; Spring calls this. */
-    public GrapevineHealthAutoConfiguration() {}
 
     @Bean
     @ConditionalOnBean(Grapevine.class)

@@ -8,7 +8,6 @@ import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.spring.support.HealthDetails;
-import java.util.List;
 import org.springframework.boot.health.contributor.AbstractReactiveHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.Status;
@@ -41,22 +40,15 @@ import reactor.core.publisher.Mono;
  *   <li>{@code storage}: its location, sync policy and sizes, a current write failure, and the files that were damaged
  *       at startup.
  * </ul>
+ *
+ * @hidden
  */
 public final class GrapevineHealthIndicator extends AbstractReactiveHealthIndicator {
 
     private final Grapevine grapevine;
     private final Iterable<HealthDetails> features;
 
-    /**
-     * Creates an indicator for a node.
-     *
-     * @param grapevine the node
-     */
-    public GrapevineHealthIndicator(Grapevine grapevine) {
-        this(grapevine, List.of());
-    }
-
-    GrapevineHealthIndicator(Grapevine grapevine, Iterable<HealthDetails> features) {
+    public GrapevineHealthIndicator(Grapevine grapevine, Iterable<HealthDetails> features) {
         super("Grapevine health check failed");
         this.grapevine = grapevine;
         this.features = features;

@@ -9,16 +9,17 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Auto-configures {@link GrapevineJson} with the application's mapper if Jackson 3 is present. */
+/**
+ * Auto-configures {@link GrapevineJson} with the application's mapper if Jackson 3 is present.
+ *
+ * @hidden
+ */
 @AutoConfiguration(
         after = GrapevineAutoConfiguration.class,
         afterName = "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration")
 @ConditionalOnClass(name = "tools.jackson.databind.json.JsonMapper")
 @Conditional(OnEnabled.class)
 public class GrapevineJsonAutoConfiguration {
-
-    /** Creates the configuration; Spring calls this. */
-    public GrapevineJsonAutoConfiguration() {}
 
     /** Uses Jackson's defaults if the application has no mapper. */
     @Bean

@@ -29,6 +29,8 @@ import reactor.core.publisher.Mono;
  *
  * <p>A map write before the node binds, as in a {@code PostConstruct} method, completes immediately, and
  * the first logs a warning. With {@code grapevine.storage.sync=always}, such a write fails.
+ *
+ * @hidden
  */
 public final class GrapevineLifecycle implements SmartLifecycle {
 
@@ -53,12 +55,14 @@ public final class GrapevineLifecycle implements SmartLifecycle {
     private final int phase;
     private final Mono<Void> starting;
     private final Mono<Void> stopping;
-    private final boolean blocks;
-    private volatile boolean running;
 
-    private GrapevineLifecycle(String name, int phase, Mono<Void> starting, Mono<Void> stopping) {
-        this(name, phase, starting, stopping, false);
-    }
+    /**
+     * Whether a stop blocks until it has ended, which the node's deadline bounds. Spring's timeout of the phase begins
+     * only after that, so it can neither destroy the beans of running handlers nor cut the handover short.
+     */
+    private final boolean blocks;
+
+    private volatile boolean running;
 
     private GrapevineLifecycle(String name, int phase, Mono<Void> starting, Mono<Void> stopping, boolean blocks) {
         this.blocks = blocks;
@@ -69,87 +73,45 @@ public final class GrapevineLifecycle implements SmartLifecycle {
     }
 
     /**
-     * Creates the lifecycle that binds and stops the node.
+     * Creates the lifecycle that binds and drains the node.
      *
-     * @param grapevine the node
-     * @return the lifecycle
+     * @param check runs once the node is bound. If it throws, the node stops and startup fails
      */
-    public static GrapevineLifecycle transport(Grapevine grapevine) {
-        return transport(new ManagedNode(grapevine));
+    static GrapevineLifecycle transport(ManagedNode node, Runnable check) {
+        Mono<Void> start = node.step(grapevine -> Mono.defer(() -> bind(grapevine))
+                .onErrorMap(failure -> new GrapevineBindException(Exceptions.unwrap(failure)))
+                .then(Mono.<Void>fromRunnable(check)
+                        .onErrorResume(error -> grapevine.stop().then(Mono.error(error)))));
+        return new GrapevineLifecycle("transport", TRANSPORT_PHASE, start, node.step(Grapevine::drain), true);
     }
 
-    static GrapevineLifecycle transport(ManagedNode node) {
-        Mono<Void> bind = node.step(grapevine -> {
-                    if (grapevine instanceof RestartableGrapevine restartable) {
-                        restartable.renew();
-                    }
-                    return grapevine.bind();
-                })
-                .onErrorMap(failure -> new GrapevineBindException(Exceptions.unwrap(failure)));
-        return new GrapevineLifecycle("transport", TRANSPORT_PHASE, bind, node.step(Grapevine::stop));
+    private static Mono<Void> bind(Grapevine grapevine) {
+        if (grapevine instanceof RestartableGrapevine restartable) {
+            restartable.renew();
+        }
+        return grapevine.bind();
     }
 
-    /**
-     * Creates the lifecycle that joins and leaves the cluster.
-     *
-     * @param grapevine the node
-     * @return the lifecycle
-     */
-    public static GrapevineLifecycle membership(Grapevine grapevine) {
-        return membership(new ManagedNode(grapevine));
-    }
-
+    /** Creates the lifecycle that joins and leaves the cluster. */
     static GrapevineLifecycle membership(ManagedNode node) {
         return new GrapevineLifecycle(
-                "membership", MEMBERSHIP_PHASE, node.step(Grapevine::join), node.step(Grapevine::leave));
+                "membership", MEMBERSHIP_PHASE, node.step(Grapevine::join), node.step(Grapevine::leave), false);
     }
 
     /** Creates the lifecycle that Spring stops after all others. */
     static GrapevineLifecycle last(Mono<Void> stopping) {
-        return new GrapevineLifecycle("node", Integer.MIN_VALUE, Mono.empty(), stopping);
-    }
-
-    /** Only drains the node when it is stopped. */
-    GrapevineLifecycle withoutStopping(ManagedNode node) {
-        return new GrapevineLifecycle(name, phase, starting, node.step(Grapevine::drain), blocks);
-    }
-
-    /** Adds a check that runs after the start. If it throws, this lifecycle stops and startup fails. */
-    GrapevineLifecycle checking(Runnable check) {
-        Mono<Void> checked = Mono.<Void>fromRunnable(check).onErrorResume(error -> stopping.then(Mono.error(error)));
-        return new GrapevineLifecycle(name, phase, starting.then(checked), stopping, blocks);
+        return new GrapevineLifecycle("node", Integer.MIN_VALUE, Mono.empty(), stopping, true);
     }
 
     /**
-     * Blocks until its stop has ended, which the node's deadline bounds. Spring's timeout of the phase begins only after
-     * that, so it can neither destroy the beans of running handlers nor cut the handover short.
-     */
-    GrapevineLifecycle blocking() {
-        return new GrapevineLifecycle(name, phase, starting, stopping, true);
-    }
-
-    /**
-     * Creates a lifecycle for a component that runs while the node can carry messages.
-     *
-     * <p>It starts immediately after the port is bound, and stops immediately before the node drains.
-     *
-     * @param name the name used in log messages
-     * @param starting starts the component
-     * @param stopping stops the component
-     * @return the lifecycle
+     * Creates a lifecycle for a component that runs while the node can carry messages. It starts immediately after the
+     * port is bound, and stops immediately before the node drains.
      */
     public static GrapevineLifecycle companion(String name, Mono<Void> starting, Mono<Void> stopping) {
-        return new GrapevineLifecycle(name, TRANSPORT_PHASE + 1, starting, stopping);
+        return new GrapevineLifecycle(name, TRANSPORT_PHASE + 1, starting, stopping, false);
     }
 
-    /**
-     * Returns a copy whose start and stop steps are decorated.
-     *
-     * <p>A simulated node needs this: it makes no progress while a thread blocks, unless virtual time is advanced.
-     *
-     * @param passing turns a step into one that advances time until the step completes
-     * @return a lifecycle with the same phase
-     */
+    /** Decorates the start and stop steps: a simulated node makes no progress unless they advance virtual time. */
     public GrapevineLifecycle waiting(UnaryOperator<Mono<Void>> passing) {
         return new GrapevineLifecycle(name, phase, passing.apply(starting), passing.apply(stopping), blocks);
     }
@@ -164,11 +126,7 @@ public final class GrapevineLifecycle implements SmartLifecycle {
         return running;
     }
 
-    /**
-     * Returns false, so the node keeps running in a paused context. A node that has left cannot be started again.
-     *
-     * @return false
-     */
+    /** The node keeps running in a paused context, because one that has left cannot be started again. */
     @Override
     public boolean isPauseable() {
         return false;
@@ -194,11 +152,7 @@ public final class GrapevineLifecycle implements SmartLifecycle {
         }
     }
 
-    /**
-     * Leaves or stops without blocking, except that the auto-configured node is awaited for up to its shutdown timeout.
-     *
-     * @param callback called on completion or failure; a failure is logged
-     */
+    /** Calls back on completion or failure; a failure is logged. */
     @Override
     public void stop(Runnable callback) {
         if (!running) {

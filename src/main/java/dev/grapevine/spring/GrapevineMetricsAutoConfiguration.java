@@ -14,15 +14,14 @@ import org.springframework.context.annotation.Conditional;
  *
  * <p>The observer is a passive binder and does not depend on a registry. A condition on a registry bean would depend on
  * the order of auto-configurations, and could silently drop the meters.
+ *
+ * @hidden
  */
 @AutoConfiguration(before = GrapevineAutoConfiguration.class)
 @ConditionalOnClass(name = "io.micrometer.core.instrument.MeterRegistry")
 @Conditional(OnEnabled.class)
 @ConditionalOnProperty(name = "management.metrics.enable.grapevine", matchIfMissing = true)
 public class GrapevineMetricsAutoConfiguration {
-
-    /** Creates the configuration; Spring calls this. */
-    public GrapevineMetricsAutoConfiguration() {}
 
     /** Spring Boot binds the observer to every registry of the application. */
     @Bean

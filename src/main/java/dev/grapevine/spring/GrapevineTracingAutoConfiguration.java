@@ -13,15 +13,14 @@ import org.springframework.util.ClassUtils;
 /**
  * Auto-configures the {@link GrapevineTracing} bean, which traces if the application has a tracer and
  * {@code grapevine.tracing.enabled} is not false.
+ *
+ * @hidden
  */
 @AutoConfiguration(before = GrapevineAutoConfiguration.class)
 @Conditional(OnEnabled.class)
 public class GrapevineTracingAutoConfiguration {
 
     private static final String ENABLED = "grapevine.tracing.enabled";
-
-    /** Creates the configuration; Spring calls this. */
-    public GrapevineTracingAutoConfiguration() {}
 
     /** The bean exists without a tracer too, so that an application which injects it starts either way. */
     @Bean

@@ -27,6 +27,8 @@ import reactor.core.publisher.Mono;
  * Publishes the web server's port to other members, as the metadata entry {@value #HTTP_PORT}.
  *
  * <p>The web server starts before the node joins, so peers learn the port together with the member.
+ *
+ * @hidden
  */
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
 @ConditionalOnClass(name = "org.springframework.boot.web.server.context.WebServerInitializedEvent")
@@ -41,9 +43,6 @@ public class GrapevineWebPortAutoConfiguration {
     private static final Set<JoinState> NOT_RUNNING = Set.of(JoinState.NEW, JoinState.LEFT, JoinState.STOPPED);
 
     private static final Logger LOG = LoggerFactory.getLogger(GrapevineWebPortAutoConfiguration.class);
-
-    /** Creates the configuration; Spring calls this. */
-    public GrapevineWebPortAutoConfiguration() {}
 
     @Bean
     PortListener grapevineWebPort(ManagedNode node) {

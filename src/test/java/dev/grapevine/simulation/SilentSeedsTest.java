@@ -118,7 +118,7 @@ class SilentSeedsTest {
 
         List<String> lines = LogLines.withInfo(NODE_LOG, () -> site.advance(60_000));
         Health health = Objects.requireNonNull(
-                new GrapevineHealthIndicator(node).health().block());
+                new GrapevineHealthIndicator(node, List.of()).health().block());
 
         assertThat(lines)
                 .filteredOn(line -> line.contains("no answer"))

@@ -47,7 +47,8 @@ class GrapevineEndpointTest {
 
     @Test
     void beforeItIsBoundANodeHasNoMembers() {
-        assertThat(endpoint.view()).isEqualTo(new View("fake", NodeState.NEW, null, null, null, List.of()));
+        assertThat(endpoint.view())
+                .isEqualTo(new View("fake", NodeState.NEW, null, null, null, List.of(), null, List.of(), null));
     }
 
     @Test

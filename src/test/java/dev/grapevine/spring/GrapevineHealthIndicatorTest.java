@@ -102,7 +102,8 @@ class GrapevineHealthIndicatorTest {
     @Test
     void theDetailsNameTheUnmetConditions() {
         Grapevine node = Grapevine.builder("shop").build();
-        StepVerifier.create(new GrapevineHealthIndicator(node).health().delayUntil(result -> node.stop()))
+        StepVerifier.create(
+                        new GrapevineHealthIndicator(node, List.of()).health().delayUntil(result -> node.stop()))
                 .assertNext(
                         result -> assertThat(result.getDetails()).containsEntry("unmetConditions", List.of("started")))
                 .verifyComplete();
@@ -168,7 +169,7 @@ class GrapevineHealthIndicatorTest {
     }
 
     private Health health() {
-        StepVerifier.create(new GrapevineHealthIndicator(grapevine).health())
+        StepVerifier.create(new GrapevineHealthIndicator(grapevine, List.of()).health())
                 .assertNext(seen -> health = seen)
                 .verifyComplete();
         return health;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.grapevine.Await;
 import dev.grapevine.observe.NodeState;
+import dev.grapevine.spring.support.ManagedNode;
 import java.net.BindException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,7 +62,7 @@ class GrapevineLifecycleTest {
         FakeGrapevine grapevine = new FakeGrapevine();
         Sinks.Empty<Void> confirmed = Sinks.empty();
         grapevine.onLeave = confirmed.asMono();
-        GrapevineLifecycle membership = GrapevineLifecycle.membership(grapevine);
+        GrapevineLifecycle membership = GrapevineLifecycle.membership(new ManagedNode(grapevine));
         membership.start();
         List<String> calls = new ArrayList<>();
 
@@ -77,7 +78,7 @@ class GrapevineLifecycleTest {
     void aLeaveThatFailsDoesNotHoldUpTheShutdown() {
         FakeGrapevine grapevine = new FakeGrapevine();
         grapevine.onLeave = Mono.error(new IllegalStateException("nobody confirmed"));
-        GrapevineLifecycle membership = GrapevineLifecycle.membership(grapevine);
+        GrapevineLifecycle membership = GrapevineLifecycle.membership(new ManagedNode(grapevine));
         membership.start();
         List<String> calls = new ArrayList<>();
 
@@ -90,20 +91,23 @@ class GrapevineLifecycleTest {
     @Test
     void stoppingWithoutACallbackWaits() {
         FakeGrapevine grapevine = new FakeGrapevine();
-        GrapevineLifecycle transport = GrapevineLifecycle.transport(grapevine);
-        transport.start();
-        assertThat(transport.isRunning()).isTrue();
+        GrapevineLifecycle last = GrapevineLifecycle.last(Mono.defer(grapevine::stop));
+        last.start();
+        assertThat(last.isRunning()).isTrue();
 
-        transport.stop();
+        last.stop();
 
         assertThat(grapevine.state()).isEqualTo(NodeState.STOPPED);
-        assertThat(transport.isRunning()).isFalse();
+        assertThat(last.isRunning()).isFalse();
+    }
+
+    private static GrapevineLifecycle transport(FakeGrapevine grapevine) {
+        return GrapevineLifecycle.transport(new ManagedNode(grapevine), () -> {});
     }
 
     @Test
     void aPausedTestContextKeepsItsNode() {
-        assertThat(GrapevineLifecycle.transport(new FakeGrapevine()).isPauseable())
-                .isFalse();
+        assertThat(transport(new FakeGrapevine()).isPauseable()).isFalse();
     }
 
     /** The limit of {@code block} ignores virtual time, but a wait with any limit shows as {@code TIMED_WAITING}. */
@@ -112,7 +116,7 @@ class GrapevineLifecycleTest {
         FakeGrapevine grapevine = new FakeGrapevine();
         CompletableFuture<Void> load = new CompletableFuture<>();
         grapevine.onBind = Mono.fromFuture(load);
-        Thread starting = new Thread(GrapevineLifecycle.transport(grapevine)::start);
+        Thread starting = new Thread(transport(grapevine)::start);
         starting.setDaemon(true);
 
         starting.start();
@@ -129,7 +133,7 @@ class GrapevineLifecycleTest {
         grapevine.onBind = Mono.error(new IllegalStateException("0.0.0.0:7946 is in use", new BindException("in use")));
 
         assertThatExceptionOfType(GrapevineBindException.class)
-                .isThrownBy(() -> GrapevineLifecycle.transport(grapevine).start())
+                .isThrownBy(() -> transport(grapevine).start())
                 .withMessageContaining("0.0.0.0:7946 is in use")
                 .satisfies(failure -> {
                     FailureAnalysis analysis = new GrapevineBindFailureAnalyzer().analyze(failure);

@@ -20,7 +20,7 @@ public class BrowserStreamTckTest extends NodeTck<StreamEvent<String>> {
         Grapevine node = node();
         Topic<String> topic = node.topic("t", Codecs.utf8());
         BrowserStreams streams =
-                new BrowserStreams(node, GrapevineStreamsProperties.DEFAULT, Schedulers.parallel(), null);
+                new BrowserStreams(node, GrapevineStreamsProperties.defaults(), Schedulers.parallel(), null);
         BrowserStream<String> stream = streams.of(topic).withRecent(Integer.MAX_VALUE);
         streams.start();
         topic.publishAll(Flux.range(0, (int) Math.min(elements, 1000)).map(i -> "v" + i))

@@ -47,6 +47,8 @@ import reactor.core.scheduler.Scheduler;
  *
  * <p>It applies to the Spring caches listed in {@code grapevine.caches}, and to caches that the application registers
  * with the {@link SharedCaches} bean.
+ *
+ * @hidden
  */
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
 @Conditional(OnEnabled.class)
@@ -56,9 +58,6 @@ public class GrapevineCacheAutoConfiguration {
 
     /** An eviction that waits for a hanging load occupies one thread. */
     private static final int THREADS = 4;
-
-    /** Creates the configuration; Spring calls this. */
-    public GrapevineCacheAutoConfiguration() {}
 
     /** Creates the registry. The application's scheduler bean, if present, replaces the threads and the clock. */
     @Bean

@@ -106,7 +106,7 @@ final class InstanceReporter {
     }
 
     private Mono<JsonNode> report(int maxTasks) {
-        return new GrapevineHealthIndicator(node).health().map(result -> {
+        return new GrapevineHealthIndicator(node, List.of()).health().map(result -> {
             Map<String, Object> health = new LinkedHashMap<>(result.getDetails());
             details.forEach(feature -> health.putAll(feature.healthDetails()));
             Map<String, LinkState> links = new LinkedHashMap<>();

@@ -35,6 +35,8 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * <p>An event that cannot be deserialized is skipped, and counted in {@code grapevine.events}. With
  * {@code grapevine.enabled=false}, events stay local.
+ *
+ * @hidden
  */
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
 @ConditionalOnClass(name = {"org.springframework.cloud.bus.BusBridge", "tools.jackson.databind.json.JsonMapper"})
@@ -42,9 +44,6 @@ import tools.jackson.databind.json.JsonMapper;
 @ConditionalOnProperty(name = "spring.cloud.bus.enabled", matchIfMissing = true)
 @ConditionalOnMissingBean(type = "org.springframework.cloud.bus.BusBridge")
 public class GrapevineBusAutoConfiguration {
-
-    /** Creates the configuration; Spring calls this. */
-    public GrapevineBusAutoConfiguration() {}
 
     /** Connects the bus to the node. */
     @Configuration(proxyBeanMethods = false)

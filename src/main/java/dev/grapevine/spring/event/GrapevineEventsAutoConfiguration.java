@@ -21,7 +21,11 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
 import reactor.core.scheduler.Scheduler;
 
-/** Auto-configures the delivery of {@link Shared} events to the listeners on every instance. */
+/**
+ * Auto-configures the delivery of {@link Shared} events to the listeners on every instance.
+ *
+ * @hidden
+ */
 @AutoConfiguration(after = {GrapevineAutoConfiguration.class, GrapevineJsonAutoConfiguration.class})
 @Conditional(OnEnabled.class)
 @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
@@ -29,9 +33,6 @@ import reactor.core.scheduler.Scheduler;
 public class GrapevineEventsAutoConfiguration {
 
     static final String TOPIC = "spring.events";
-
-    /** Creates the configuration; Spring calls this. */
-    public GrapevineEventsAutoConfiguration() {}
 
     /** Collects the annotated types and those declared as beans. JSON support is required only if there are any. */
     @Bean

@@ -42,6 +42,8 @@ import reactor.core.publisher.Mono;
 /**
  * Auto-configures the {@link Leases}, and the {@link GrapevineWorker}, {@link GrapevineResponder}, {@link
  * GrapevineDeadJobListener} and {@link GrapevineScheduled} methods of the context's beans.
+ *
+ * @hidden
  */
 @AutoConfiguration(after = {GrapevineAutoConfiguration.class, GrapevineJsonAutoConfiguration.class})
 @Conditional(OnEnabled.class)
@@ -51,14 +53,12 @@ public class GrapevineHandlersAutoConfiguration {
 
     private static final String LEASE_RULE = "grapevine.leases.rule";
 
-    /** Creates the configuration; Spring calls this. */
-    public GrapevineHandlersAutoConfiguration() {}
-
     /** Lazy, so that an application without leases neither opens nor logs them. Null for a mocked node. */
     @Bean
     @Lazy
     @ConditionalOnMissingBean
-    @Nullable Leases grapevineLeases(
+    @Nullable
+    Leases grapevineLeases(
             ManagedNode node,
             GrapevineProperties properties,
             ObjectProvider<GrapevineConnectionDetails> connection,

@@ -26,9 +26,6 @@ import reactor.core.scheduler.Schedulers;
 @Conditional(OnEnabled.class)
 public class GrapevineSliceAutoConfiguration {
 
-    /** Creates the configuration; Spring calls this. */
-    public GrapevineSliceAutoConfiguration() {}
-
     /** Starts a standalone node. */
     @Lazy
     @Bean(destroyMethod = "stop")

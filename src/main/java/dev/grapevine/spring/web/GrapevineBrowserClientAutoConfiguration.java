@@ -11,16 +11,17 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.http.ResponseEntity;
 
-/** Serves the JavaScript client for browser streams. See {@code docs/spring/browser-streams.md}. */
+/**
+ * Serves the JavaScript client for browser streams. See {@code docs/spring/browser-streams.md}.
+ *
+ * @hidden
+ */
 @AutoConfiguration
 @Conditional({OnEnabled.class, GrapevineBrowserClientAutoConfiguration.OnClientEnabled.class})
 @ConditionalOnClass(ResponseEntity.class)
 @ConditionalOnWebApplication
 @ImportRuntimeHints(ClientModuleController.Hints.class)
 public class GrapevineBrowserClientAutoConfiguration {
-
-    /** Creates the configuration; Spring calls this. */
-    public GrapevineBrowserClientAutoConfiguration() {}
 
     @Bean
     @ConditionalOnMissingBean

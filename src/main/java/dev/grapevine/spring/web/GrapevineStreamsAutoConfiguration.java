@@ -30,7 +30,11 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
-/** Auto-configures {@link BrowserStreams}. */
+/**
+ * Auto-configures {@link BrowserStreams}.
+ *
+ * @hidden
+ */
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
 @Conditional(OnEnabled.class)
 @ConditionalOnBean(value = Grapevine.class)
@@ -43,9 +47,6 @@ public class GrapevineStreamsAutoConfiguration {
     private static final String THREADS = "grapevineStreamThreads";
 
     private static final Duration MAX_READINESS_DELAY = Duration.ofSeconds(60);
-
-    /** Creates the configuration; Spring calls this. */
-    public GrapevineStreamsAutoConfiguration() {}
 
     /** Threads start on demand. Not a default candidate, so it is never injected where an application asks for any {@code Scheduler}. */
     @Bean(name = THREADS, defaultCandidate = false, destroyMethod = "dispose")

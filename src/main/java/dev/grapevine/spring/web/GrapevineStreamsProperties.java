@@ -27,15 +27,6 @@ public record GrapevineStreamsProperties(
         @DefaultValue("50000") int maxClients) {
 
     /**
-     * The default settings.
-     *
-     * @deprecated use {@link #defaults()}
-     */
-    @Deprecated(since = "0.4.0")
-    public static final GrapevineStreamsProperties DEFAULT = new GrapevineStreamsProperties(
-            Duration.ofSeconds(15), Duration.ofSeconds(2), Duration.ofMinutes(5), DataSize.ofMegabytes(32), 50_000);
-
-    /**
      * Validates the settings.
      *
      * @throws IllegalArgumentException if a setting is out of range
@@ -54,7 +45,8 @@ public record GrapevineStreamsProperties(
 
     /** {@return the default settings} */
     public static GrapevineStreamsProperties defaults() {
-        return DEFAULT;
+        return new GrapevineStreamsProperties(
+                Duration.ofSeconds(15), Duration.ofSeconds(2), Duration.ofMinutes(5), DataSize.ofMegabytes(32), 50_000);
     }
 
     private static void check(boolean isValid, String name, String range, Object value) {

@@ -25,7 +25,7 @@ class BrowserStreamsBlockHoundTest {
         Scheduler threads = Schedulers.newParallel("browser-streams", 2, true);
         try (LoopbackCluster cluster = LoopbackCluster.start(1)) {
             Grapevine node = cluster.node(0);
-            BrowserStreams streams = new BrowserStreams(node, GrapevineStreamsProperties.DEFAULT, threads, null);
+            BrowserStreams streams = new BrowserStreams(node, GrapevineStreamsProperties.defaults(), threads, null);
             Topic<String> topic = node.topic("news", Codecs.utf8());
             ReplicatedMap<String, String> map = node.map("flags", Codecs.utf8());
             MergedStream page = streams.merge(

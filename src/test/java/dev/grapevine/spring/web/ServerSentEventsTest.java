@@ -283,7 +283,7 @@ class ServerSentEventsTest {
 
     @Test
     void aHeartbeatWithoutAUnitIsRejectedByName() {
-        GrapevineStreamsProperties usual = GrapevineStreamsProperties.DEFAULT;
+        GrapevineStreamsProperties usual = GrapevineStreamsProperties.defaults();
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new GrapevineStreamsProperties(
                         Duration.ofMillis(15), usual.retry(), usual.retention(), usual.bufferSize(), 1))

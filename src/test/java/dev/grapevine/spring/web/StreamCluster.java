@@ -52,7 +52,7 @@ final class StreamCluster {
         long offset = 1_800_000_000_000L + skewMillis.applyAsLong(index);
         return new BrowserStreams(
                 node,
-                GrapevineStreamsProperties.DEFAULT,
+                GrapevineStreamsProperties.defaults(),
                 new WallClock(cluster.scheduler(), offset, () -> wakeUps++),
                 null);
     }
