@@ -113,7 +113,7 @@ async function perform(request, label) {
   const [question, describe] = ACTIONS[request.action](request);
   if (question && !await confirmed(question, label)) return;
   report('Working…', 'plain');
-  const arbiters = shown.members.filter(member => member.report?.origin && member.report.health.state !== 'LEFT');
+  const arbiters = shown.members.filter(member => member.report && member.report.health.state !== 'LEFT');
   await act(request, (arbiters.find(member => member.id === latest.self) ?? arbiters[0])?.report.origin).then(
     ({changed}) => report(changed == null ? 'The answer was lost. The action has probably run, and was not repeated. Check the result.' : describe(changed), changed == null ? 'warning' : 'good', changed == null ? 20000 : 6000),
     error => report(`${label} failed: ${error.message}.`, 'critical', 20000));

@@ -104,7 +104,7 @@ function* crashProblems(status, outside) {
   const unreported = dead.filter(member => !reported.some(crash => crash.id === member.id)); // died while the reports were collected
   const groups = [];
   for (const crash of [...reported, ...unreported].sort((a, b) => Date.parse(a.since) - Date.parse(b.since))) {
-    const isRunning = [...present, ...outside].some(member => member.id === crash.id && (member.origin ?? member.report?.origin ?? crash.origin) === crash.origin);
+    const isRunning = [...present, ...outside].some(member => member.id === crash.id && member.origin === crash.origin);
     if (isRunning) continue;
     const group = groups.find(runs => [...runs.values()].some(run => run.id === crash.id || run.address === crash.address));
     if (group) group.set(crash.origin, crash);

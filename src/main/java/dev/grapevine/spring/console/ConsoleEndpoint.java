@@ -49,10 +49,6 @@ final class ConsoleEndpoint {
     private static final Logger LOG = LoggerFactory.getLogger(ConsoleEndpoint.class);
     private static final int MAX_PAYLOAD_BYTES = 2_048;
     private static final String JSON = "application/json";
-
-    /** The page of 0.8.0 accepts only this type for an action with a key. */
-    private static final String KEYED_JSON = "application/vnd.grapevine.keyed+json";
-
     private static final Map<String, String> TYPES =
             Map.of("js", "text/javascript", "css", "text/css", "svg", "image/svg+xml");
 
@@ -157,7 +153,7 @@ final class ConsoleEndpoint {
     }
 
     /** The Actuator requires a JSON content type for it, which another site cannot send without a CORS preflight. */
-    @WriteOperation(produces = {JSON, KEYED_JSON})
+    @WriteOperation(produces = JSON)
     public WebEndpointResponse<byte[]> act(
             @Nullable Principal user,
             @Selector String action,

@@ -219,16 +219,14 @@ class ConsoleEndpointTest {
                         run(UNRESTRICTED, "grapevine.seeds=" + one.node.self().address())) {
             WorkQueue<String> queue = enqueue(one);
             String request = JOB.replace("}", ",\"key\":\"" + ActionArbiter.originOf(one.node.self()) + "/1\"}");
-            String[] keyed = {"Accept", "application/vnd.grapevine.keyed+json"}; // as the page of 0.8.0 sends
             Await.until("the initial sync", () -> other.node.initialSync().isReady());
 
-            assertThat(other.post("cancel-job", request, keyed)).isEqualTo("200 {\"changed\":1}");
+            assertThat(other.post("cancel-job", request)).isEqualTo("200 {\"changed\":1}");
             enqueue(one);
 
-            assertThat(one.post("cancel-job", request, keyed)).isEqualTo("200 {\"repeated\":true}");
-            assertThat(other.post("cancel-job", request, keyed)).isEqualTo("200 {\"repeated\":true}");
+            assertThat(one.post("cancel-job", request)).isEqualTo("200 {\"repeated\":true}");
             assertThat(other.post("cancel-job", request)).isEqualTo("200 {\"repeated\":true}");
-            assertThat(other.post("cancel-job", request.replace("/1", "0/1"), keyed))
+            assertThat(other.post("cancel-job", request.replace("/1", "0/1")))
                     .as("a key of another epoch")
                     .startsWith("503")
                     .contains("\"retryable\":true");
