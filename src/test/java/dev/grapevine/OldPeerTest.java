@@ -39,13 +39,20 @@ class OldPeerTest {
                 .filteredOn(line -> line.contains("refused a connection from"))
                 .singleElement()
                 .asString()
-                .contains("versions 1 to 6", "through 0.5.0");
+                .contains("versions 1 to 7", "through 0.9.0");
     }
 
     @Test
     void aMemberThatDialsAnOldPeerNamesTheReleaseToUpgradeThrough() {
         assertThat(logOfRefusal(current, old))
-                .anySatisfy(line -> assertThat(line).contains("incompatible protocol versions", "through 0.5.0"));
+                .anySatisfy(line -> assertThat(line).contains("incompatible protocol versions", "through 0.9.0"));
+    }
+
+    /** The advice that an old member adds names its own oldest release, so the refusal must carry the right one. */
+    @Test
+    void anOldPeerLearnsFromTheRefusalWhichReleaseItNeeds() {
+        assertThat(logOfRefusal(old, current))
+                .anySatisfy(line -> assertThat(line).contains("versions 1 to 7, and must first be upgraded to 0.9.0"));
     }
 
     private static List<String> logOfRefusal(GrapevineBuilder dialling, GrapevineBuilder accepting) {

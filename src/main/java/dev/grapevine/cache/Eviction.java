@@ -17,18 +17,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param keys the keys that all instances must evict
  * @param newcomers members that may have missed earlier evictions
- * @param history the sender's earlier evictions, for the newcomers
+ * @param history the sender's earlier evictions, for the newcomers; null if there are none
  * @param range the numbers of these evictions
  */
 record Eviction(
         EvictionKeys<Bytes> keys,
         Set<Origin> newcomers,
         @Nullable History history,
-        @Nullable Range range) {
-
-    Eviction(EvictionKeys<Bytes> keys, Set<Origin> newcomers) {
-        this(keys, newcomers, null, null);
-    }
+        Range range) {
 
     /**
      * A run of the sender's evictions of this cache. Their numbers increase, but are not consecutive.
@@ -120,7 +116,7 @@ record Eviction(
                             + 2 * Integer.BYTES
                             + (long) ORIGIN * eviction.newcomers().size()
                             + (history == null ? 0 : history.length())
-                            + (range == null ? 0 : Range.LENGTH);
+                            + Range.LENGTH;
             ByteBuffer out = ByteBuffer.allocate(Math.toIntExact(length));
             out.putInt(eviction.keys().isAll() ? ALL : keys.size());
             keys.forEach(key -> writeKey(out, key));
@@ -131,9 +127,7 @@ record Eviction(
             if (history != null) {
                 history.write(out);
             }
-            if (range != null) {
-                out.putLong(range.after()).putLong(range.last());
-            }
+            out.putLong(range.after()).putLong(range.last());
             return Bytes.wrap(out.array());
         }
 
@@ -152,10 +146,8 @@ record Eviction(
             for (int left = in.getInt(); left > 0; left--) {
                 newcomers.add(new Origin(new MemberId(in.getLong(), in.getLong()), in.getLong()));
             }
-            boolean hasHistory = !newcomers.isEmpty() && in.hasRemaining();
-            History history = hasHistory ? History.read(bytes, in) : null;
-            Range range = in.remaining() >= Range.LENGTH ? new Range(in.getLong(), in.getLong()) : null;
-            return new Eviction(keys, newcomers, history, range);
+            History history = newcomers.isEmpty() ? null : History.read(bytes, in);
+            return new Eviction(keys, newcomers, history, new Range(in.getLong(), in.getLong()));
         }
     };
 }

@@ -418,10 +418,8 @@ public final class SharedCache<K> {
         evictLocally(keys, encoded);
         stats.add(Event.RECEIVED, keys.count());
         Eviction.Range range = eviction.range();
-        if (range != null) {
-            boolean coversEarlier = isNewcomer || keys.isAll();
-            tracker.applied(message.publisher(), coversEarlier ? new Eviction.Range(0, range.last()) : range);
-        }
+        boolean coversEarlier = isNewcomer || keys.isAll();
+        tracker.applied(message.publisher(), coversEarlier ? new Eviction.Range(0, range.last()) : range);
     }
 
     private void missed() {

@@ -4,7 +4,6 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.Operation;
-import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.peer.PeerView;
 import dev.grapevine.protocol.rumor.RumorSettings;
@@ -19,9 +18,7 @@ import dev.grapevine.protocol.writes.RumorCore;
 import dev.grapevine.protocol.writes.RumorListener;
 import dev.grapevine.protocol.writes.WriteTrees;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
@@ -31,8 +28,6 @@ import java.util.random.RandomGenerator;
  *
  * <p>A write becomes a rumor at its writer and at the peers that receive it directly from the writer. Only operations
  * that the store has applied become rumors.
- *
- * <p>Members of 0.8.0 know no trees. Their peers therefore also start a rumor for each write that a tree brings.
  */
 final class WriteSpreader {
 
@@ -46,7 +41,6 @@ final class WriteSpreader {
     private final WriteTrees trees;
     private final boolean usesTrees;
     private final List<Origin> treeNeighbours = new ArrayList<>();
-    private final Set<Origin> olderPeers = new HashSet<>();
     private long lastSequence;
     private long pullsUntil;
 
@@ -76,16 +70,8 @@ final class WriteSpreader {
         rumors.pace(pace);
     }
 
-    void linkUp(Origin peer, int version) {
-        if (version < ProtocolVersion.WRITE_TREES) {
-            olderPeers.add(peer);
-        }
-    }
-
     void neighbourUp(Origin peer) {
-        if (!olderPeers.contains(peer)
-                && !treeNeighbours.contains(peer)
-                && cluster.peers().isLinked(peer)) {
+        if (!treeNeighbours.contains(peer) && cluster.peers().isLinked(peer)) {
             treeNeighbours.add(peer);
         }
     }
@@ -95,7 +81,6 @@ final class WriteSpreader {
     }
 
     void linkDown(Origin peer, Effects out) {
-        olderPeers.remove(peer);
         treeNeighbours.remove(peer);
         trees.linkDown(peer, out);
     }
@@ -109,33 +94,32 @@ final class WriteSpreader {
 
     /** Starts a rumor for a local write, unless the tree reaches all peers. */
     void written(String store, Operation operation, Effects out) {
-        if (needsRumors()) {
+        if (!usesTrees) {
             rumors.begin(store, operation, out);
         }
     }
 
-    private boolean needsRumors() {
-        return !usesTrees || !olderPeers.isEmpty();
-    }
-
     /** Passes on the operations that the store has received along a tree, or directly from their writer. */
     void received(Origin from, Operations frame, Time now, Effects out) {
-        boolean isBridged = frame.sequence() > 0 && forward(from, frame, now, out) && !olderPeers.isEmpty();
+        if (frame.sequence() > 0) {
+            forward(from, frame, now, out);
+            return;
+        }
         for (Operation operation : frame.operations()) {
-            boolean isRumor = isBridged
-                    || (frame.sequence() == 0 && operation.dot().origin().equals(from));
-            if (isRumor && stores.registry().holds(frame.store(), operation.dot())) {
+            if (operation.dot().origin().equals(from) && stores.registry().holds(frame.store(), operation.dot())) {
                 rumors.begin(frame.store(), operation, out);
             }
         }
     }
 
-    private boolean forward(Origin from, Operations batch, Time now, Effects out) {
+    private void forward(Origin from, Operations batch, Time now, Effects out) {
         if (batch.operations().isEmpty() || FrameValidator.problem(batch) != null) {
-            return false;
+            return;
         }
         Origin writer = batch.operations().get(0).dot().origin();
-        return !writer.equals(self) && trees.receive(from, writer, batch, now.nanos(), out);
+        if (!writer.equals(self)) {
+            trees.receive(from, writer, batch, now.nanos(), out);
+        }
     }
 
     void receive(Origin from, EpidemicFrame frame, Time now, Effects out) {
@@ -175,7 +159,7 @@ final class WriteSpreader {
      * partial-view mode run to completion.
      */
     private boolean isAtRest(Time now) {
-        boolean pulls = cluster.isPartial() && (needsRumors() || now.nanos() - pullsUntil < 0);
+        boolean pulls = cluster.isPartial() && (!usesTrees || now.nanos() - pullsUntil < 0);
         return (!pulls || stores.registry().isEmpty()) && rumors.spread() == 0;
     }
 

@@ -1,7 +1,6 @@
 package dev.grapevine.wire;
 
 import dev.grapevine.bytes.Bytes;
-import dev.grapevine.clock.Dot;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
@@ -52,11 +51,7 @@ final class AntiEntropyWire {
             out.writeLong(summary.sum());
         } else if (frame instanceof AppliedQuery query) {
             out.writeVarint(query.number(), "number");
-            Dot upTo = query.upTo();
-            out.writeBoolean(upTo != null);
-            if (upTo != null) {
-                ValueWire.writeDot(out, upTo);
-            }
+            out.writeBoolean(false); // reserved
             if (query.census() != 0 || query.view() != 0) {
                 out.writeLong(query.census());
             }
@@ -215,9 +210,9 @@ final class AntiEntropyWire {
     static AppliedQuery readQuery(WireReader in) {
         String store = ValueWire.readName(in);
         long number = in.readVarint("number");
-        Dot upTo = in.readBoolean("has dot") ? ValueWire.readDot(in) : null;
+        in.readInt(0, "reserved flag");
         long census = in.remaining() < Long.BYTES ? 0 : in.readLong("census");
-        return new AppliedQuery(store, number, upTo, census, in.remaining() < Long.BYTES ? 0 : in.readLong("view"));
+        return new AppliedQuery(store, number, census, in.remaining() < Long.BYTES ? 0 : in.readLong("view"));
     }
 
     static Applied readApplied(WireReader in, boolean recovering) {

@@ -57,8 +57,7 @@ final class FrameType {
     static final int DISCONNECT = 0x32;
     static final int JOIN = 0x33;
     static final int FORWARD_JOIN = 0x34;
-    static final int SHUFFLE = 0x35;
-    static final int SHUFFLE_REPLY = 0x36;
+    // 0x35 and 0x36 are reserved.
     static final int KEEP = 0x37;
     static final int VACANCY = 0x38;
 

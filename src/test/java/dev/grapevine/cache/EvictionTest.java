@@ -8,6 +8,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import java.nio.ByteBuffer;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,41 +21,50 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EvictionTest {
 
     private static final Origin NEWCOMER = new Origin(new MemberId(1, -2), 3);
+    private static final Eviction.History HISTORY = new Eviction.History(Map.of(Bytes.utf8("tea"), 5L), 70);
+    private static final Eviction.Range RANGE = new Eviction.Range(3, 8);
+
+    static Eviction eviction(EvictionKeys<Bytes> keys) {
+        return new Eviction(keys, Set.of(), null, new Eviction.Range(0, 0));
+    }
 
     @Test
     void keysAndNewcomersComeBackInTheirOrder() {
         EvictionKeys<Bytes> keys = EvictionKeys.of(Bytes.utf8("pear"));
         keys.add(Bytes.EMPTY);
         keys.add(Bytes.utf8("apple"));
-        Eviction read = Eviction.CODEC.decode(Eviction.CODEC.encode(new Eviction(keys, Set.of(NEWCOMER))));
+        Eviction read =
+                Eviction.CODEC.decode(Eviction.CODEC.encode(new Eviction(keys, Set.of(NEWCOMER), HISTORY, RANGE)));
         assertThat(read.keys().named()).containsExactly(Bytes.utf8("pear"), Bytes.EMPTY, Bytes.utf8("apple"));
         assertThat(read.keys().isAll()).isFalse();
         assertThat(read.newcomers()).containsExactly(NEWCOMER);
     }
 
     @Test
-    void theRangeIsAppendedToWhatThePreviousReleaseReads() {
-        Eviction.History history = new Eviction.History(Map.of(Bytes.utf8("tea"), 5L), 70);
-        Eviction.Range range = new Eviction.Range(3, 8);
-        Bytes old = Eviction.CODEC.encode(new Eviction(EvictionKeys.all(), Set.of(NEWCOMER), history, null));
-        Bytes numbered = Eviction.CODEC.encode(new Eviction(EvictionKeys.all(), Set.of(NEWCOMER), history, range));
+    void anEvictionKeepsItsLayout() {
+        Bytes written =
+                Eviction.CODEC.encode(new Eviction(EvictionKeys.of(Bytes.utf8("a")), Set.of(NEWCOMER), HISTORY, RANGE));
 
-        assertThat(numbered.slice(0, old.length())).isEqualTo(old);
-        assertThat(Eviction.CODEC.decode(numbered).range()).isEqualTo(range);
-        assertThat(Eviction.CODEC.decode(old).range()).isNull();
+        assertThat(HexFormat.of().formatHex(written.toArray()))
+                .isEqualToIgnoringWhitespace("00000001 00000001 61"
+                        + " 00000001 0000000000000001 fffffffffffffffe 0000000000000003"
+                        + " 00000001 00000003 746561 0000000000000005 0000000000000046"
+                        + " 0000000000000003 0000000000000008");
+        assertThat(Eviction.CODEC.decode(written).history()).isEqualTo(HISTORY);
+        assertThat(Eviction.CODEC.decode(written).range()).isEqualTo(RANGE);
     }
 
     @Test
     void allKeysComeBackAsAll() {
-        Bytes written = Eviction.CODEC.encode(new Eviction(EvictionKeys.all(), Set.of()));
-        assertThat(written.length()).isEqualTo(8);
+        Bytes written = Eviction.CODEC.encode(eviction(EvictionKeys.all()));
+        assertThat(written.length()).isEqualTo(24);
         assertThat(Eviction.CODEC.decode(written).keys().isAll()).isTrue();
     }
 
     @Test
     void whatALaterVersionAppendsIsIgnored() {
         byte[] written = Eviction.CODEC
-                .encode(new Eviction(EvictionKeys.of(Bytes.utf8("a")), Set.of()))
+                .encode(eviction(EvictionKeys.of(Bytes.utf8("a"))))
                 .toArray();
         byte[] longer = ByteBuffer.allocate(written.length + 5).put(written).array();
         assertThat(Eviction.CODEC.decode(Bytes.wrap(longer)).keys().named()).containsExactly(Bytes.utf8("a"));

@@ -167,7 +167,7 @@ class SharedCacheTest {
     @Test
     void thousandsOfEvictionMessagesInABurstDoNotClearTheCache() {
         Flux<Eviction> burst =
-                Flux.range(0, 9_000).map(key -> new Eviction(EvictionKeys.of(Bytes.utf8("key " + key)), Set.of()));
+                Flux.range(0, 9_000).map(key -> EvictionTest.eviction(EvictionKeys.of(Bytes.utf8("key " + key))));
         cluster.await(
                 cluster.node(0).topic("grapevine.cache.prices", Eviction.CODEC).publishAll(burst), LATER);
         cluster.advance(Duration.ofMillis(500));
@@ -214,7 +214,7 @@ class SharedCacheTest {
 
         Topic<Bytes> names = cluster.node(0).topic("grapevine.cache.names", Codecs.bytes());
         names.publish(Bytes.utf8("nonsense")).subscribe();
-        names.publish(Eviction.CODEC.encode(new Eviction(EvictionKeys.of(Bytes.utf8("apple")), Set.of())))
+        names.publish(Eviction.CODEC.encode(EvictionTest.eviction(EvictionKeys.of(Bytes.utf8("apple")))))
                 .subscribe();
         cluster.advance(AT_ONCE);
         assertThat(journal).containsExactly("all", "apple");

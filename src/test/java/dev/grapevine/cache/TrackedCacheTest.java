@@ -187,18 +187,9 @@ class TrackedCacheTest {
         assertThat(at(1).cache).isEmpty();
     }
 
-    @Test
-    void theGreetingOfThePreviousReleaseClearsTheCache() {
-        at(1).load("tea");
-        at(2).load("tea");
-        greet(null);
-        assertThat(at(1).cache).isEmpty();
-        assertThat(at(2).cache).containsOnlyKeys("tea");
-    }
-
     private void greet(Eviction.History history) {
-        Eviction greeting =
-                new Eviction(new EvictionKeys<>(), Set.of(cluster.node(1).self().origin()), history, null);
+        Eviction greeting = new Eviction(
+                new EvictionKeys<>(), Set.of(cluster.node(1).self().origin()), history, new Eviction.Range(0, 0));
         cluster.await(
                 cluster.node(0).topic("grapevine.cache.prices", Eviction.CODEC).publish(greeting), LONG);
         cluster.advance(DELIVERY);

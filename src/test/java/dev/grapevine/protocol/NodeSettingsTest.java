@@ -89,8 +89,6 @@ class NodeSettingsTest {
         assertRefused(() -> views.withViews(5, 0), "passiveView must be at least 1, but was 0");
         assertRefused(() -> views.withWalks(16, 3), "activeWalk must be at most 15, but was 16");
         assertRefused(() -> views.withWalks(6, 7), "passiveWalk must be at most 6, but was 7");
-        assertRefused(() -> views.withShuffle(64, 0), "shuffleActive must be at most 63, but was 64");
-        assertRefused(() -> views.withShuffle(60, 4), "shufflePassive must be at most 3, but was 4");
         assertRefused(() -> views.withShuffleInterval(NONE), "shuffleInterval must be positive, but was PT0S");
         assertRefused(() -> views.withRenewInterval(NONE), "renewInterval must be positive, but was PT0S");
     }

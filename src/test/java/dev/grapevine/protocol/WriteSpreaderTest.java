@@ -16,7 +16,6 @@ import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.EpidemicFrame.Offer;
 import dev.grapevine.protocol.frame.EpidemicFrame.Rumor;
 import dev.grapevine.protocol.frame.Operation;
-import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.rumor.Strategy;
 import dev.grapevine.protocol.step.Effect;
@@ -50,16 +49,15 @@ class WriteSpreaderTest {
     private final StoreStack stack =
             new StoreStack(SELF, cluster, AntiEntropySettings.defaults(), new SplittableRandom(1), now);
 
-    private WriteSpreader spreader(Strategy strategy, int versionOfBen) {
-        return spreader(NodeSettings.defaults().withRumors(rumors -> rumors.withStrategy(strategy)), versionOfBen);
+    private WriteSpreader spreader(Strategy strategy) {
+        return spreader(NodeSettings.defaults().withRumors(rumors -> rumors.withStrategy(strategy)));
     }
 
-    private WriteSpreader spreader(NodeSettings settings, int versionOfBen) {
+    private WriteSpreader spreader(NodeSettings settings) {
         WriteSpreader spreader = new WriteSpreader(SELF, settings, stack.stores, cluster, new SplittableRandom(1), now);
         stack.present(Set.of(SELF, ANN, BEN, CLE));
         for (Origin peer : List.of(ANN, BEN)) {
             cluster.link(peer);
-            spreader.linkUp(peer, peer.equals(BEN) ? versionOfBen : ProtocolVersion.CURRENT);
             spreader.neighbourUp(peer);
         }
         return spreader;
@@ -96,7 +94,7 @@ class WriteSpreaderTest {
 
     @Test
     void aWriteOnATreeStartsNoRumorAndNoPulls() {
-        WriteSpreader spreader = spreader(Strategy.TREES, ProtocolVersion.CURRENT);
+        WriteSpreader spreader = spreader(Strategy.TREES);
         receive(spreader, WRITE, 1);
 
         assertThat(gossip(spreader, 5)).isNotEmpty().hasOnlyElementsOfType(EpidemicFrame.TreeUpdate.class);
@@ -104,16 +102,8 @@ class WriteSpreaderTest {
     }
 
     @Test
-    void aPeerOfTheLastReleaseGetsTheWriteAsARumor() {
-        WriteSpreader spreader = spreader(Strategy.TREES, ProtocolVersion.OLDEST);
-        receive(spreader, WRITE, 1);
-
-        assertThat(gossip(spreader, 5)).hasOnlyElementsOfType(Offer.class).anyMatch(WriteSpreaderTest::offersWrite);
-    }
-
-    @Test
     void aWriteWithoutANumberBecomesARumor() {
-        WriteSpreader spreader = spreader(Strategy.TREES, ProtocolVersion.CURRENT);
+        WriteSpreader spreader = spreader(Strategy.TREES);
         receive(spreader, WRITE, 0);
 
         assertThat(gossip(spreader, 5)).anyMatch(WriteSpreaderTest::offersWrite);
@@ -121,7 +111,7 @@ class WriteSpreaderTest {
 
     @Test
     void aMemberPullsForAMinuteAfterARumorHasBroughtAWrite() {
-        WriteSpreader spreader = spreader(Strategy.TREES, ProtocolVersion.CURRENT);
+        WriteSpreader spreader = spreader(Strategy.TREES);
         spreader.receive(ANN, new Offer(List.of(new Rumor("prices", WRITE, 0)), false, false), now, effects::add);
         gossip(spreader, 50);
 
@@ -133,12 +123,8 @@ class WriteSpreaderTest {
     void aConfiguredStrategyKeepsTheMembersOwnWritesOffTheTrees() {
         Operations batch = new Operations("prices", List.of(WRITE));
 
-        assertThat(spreader(Strategy.RUMOR_MONGERING, ProtocolVersion.CURRENT).number(batch))
-                .isEqualTo(batch);
-        assertThat(spreader(Strategy.TREES, ProtocolVersion.CURRENT)
-                        .number(batch)
-                        .sequence())
-                .isEqualTo(1);
+        assertThat(spreader(Strategy.RUMOR_MONGERING).number(batch)).isEqualTo(batch);
+        assertThat(spreader(Strategy.TREES).number(batch).sequence()).isEqualTo(1);
     }
 
     static List<NodeSettings> tunedSettings() {
@@ -156,7 +142,7 @@ class WriteSpreaderTest {
     @ParameterizedTest
     @MethodSource("tunedSettings")
     void tunedRumorsOrAGossipBudgetKeepRumorMongering(NodeSettings settings) {
-        WriteSpreader spreader = spreader(settings, ProtocolVersion.CURRENT);
+        WriteSpreader spreader = spreader(settings);
         Operations batch = new Operations("prices", List.of(WRITE));
         stack.receive(ANN, batch, now, effects::add);
         spreader.written("prices", WRITE, effects::add);
@@ -167,7 +153,7 @@ class WriteSpreaderTest {
 
     @Test
     void anInvalidBatchIsNotForwarded() {
-        WriteSpreader spreader = spreader(Strategy.TREES, ProtocolVersion.CURRENT);
+        WriteSpreader spreader = spreader(Strategy.TREES);
         receive(spreader, new Operation(WRITE.dot(), WRITE.stamp(), WRITE.key(), null, List.of(WRITE.dot())), 1);
 
         assertThat(gossip(spreader, 5)).isEmpty();

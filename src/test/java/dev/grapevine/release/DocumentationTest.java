@@ -101,9 +101,7 @@ class DocumentationTest {
                         LinkLimits.class)
                 .flatMap(settings -> Stream.of(settings.getRecordComponents()))
                 .forEach(component -> names.add(component.getName()));
-        Stream.of(RejectReason.values())
-                .filter(reason -> reason != RejectReason.CLOCK_DRIFT) // only 0.1.0 counts it
-                .forEach(reason -> names.add(reason.name()));
+        Stream.of(RejectReason.values()).forEach(reason -> names.add(reason.name()));
         assertThat(names)
                 .filteredOn(name -> !operations.contains('`' + name + '`'))
                 .isEmpty();

@@ -109,7 +109,7 @@ class CompositeObserverTest {
         observer.storageChanged(new StorageStatus("/data", SyncPolicy.ALWAYS, 1, 0, null, List.of()));
         observer.storageSynced(1);
         observer.snapshotWritten(1, 1);
-        observer.rejected(RejectReason.CLOCK_DRIFT, "late");
+        observer.rejected(RejectReason.TOO_MANY_REQUESTS, "late");
     }
 
     private static GrapevineObserver recorder(List<String> calls) {

@@ -329,29 +329,7 @@ class AbsurdFramesTest {
         return Stream.of(
                 frame(FrameType.NEIGHBOUR, WireBytes.part().raw(2), "urgent must be 0 or 1, but was 2"),
                 frame(FrameType.FORWARD_JOIN, WireBytes.part().origin().text(""), "port needs 1 bytes"),
-                frame(FrameType.FORWARD_JOIN, newcomer.number(17), "steps must be at most 16, but was 17"),
-                frame(FrameType.SHUFFLE, WireBytes.part().number(17), "path must be at most 16, but was 17"),
-                frame(FrameType.SHUFFLE, WireBytes.part().number(16), "path: 16 elements do not fit in 0 bytes"),
-                frame(
-                        FrameType.SHUFFLE,
-                        WireBytes.part().raw(0).number(HUGE),
-                        "steps must be at most 16, but was 2147483647"),
-                frame(
-                        FrameType.SHUFFLE,
-                        WireBytes.part().raw(0, 5).number(65),
-                        "sample must be at most 64, but was 65"),
-                frame(
-                        FrameType.SHUFFLE,
-                        WireBytes.part().raw(0, 5).number(64),
-                        "sample: 64 elements do not fit in 0 bytes"),
-                frame(
-                        FrameType.SHUFFLE_REPLY,
-                        WireBytes.part().number(HUGE),
-                        "path must be at most 16, but was 2147483647"),
-                frame(
-                        FrameType.SHUFFLE_REPLY,
-                        WireBytes.part().raw(0).number(65),
-                        "sample must be at most 64, but was 65"));
+                frame(FrameType.FORWARD_JOIN, newcomer.number(17), "steps must be at most 16, but was 17"));
     }
 
     @ParameterizedTest(name = "{1}")

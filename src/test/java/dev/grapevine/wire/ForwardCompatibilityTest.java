@@ -75,7 +75,7 @@ class ForwardCompatibilityTest {
                     new Applied("store", 3, context, false, false, true, false),
                     new Applied("store", 4, context, false, true, true, false),
                     new Applied("store", 5, context, false, false, false, true),
-                    new AppliedQuery("store", 6, null, 0, 7));
+                    new AppliedQuery("store", 6, 0, 7));
             ByteBuf wire = codec.encode(frames, UnpooledByteBufAllocator.DEFAULT);
             assertThat(codec.decode(wire).frames()).isEqualTo(frames);
             wire.release();

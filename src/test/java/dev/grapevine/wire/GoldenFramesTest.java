@@ -260,8 +260,6 @@ class GoldenFramesTest {
                 new OverlayFrame.Disconnect(),
                 new OverlayFrame.Join(),
                 new OverlayFrame.ForwardJoin(A, MEMBER.address(), 6),
-                new OverlayFrame.Shuffle(List.of(B), 5, List.of(B, A)),
-                new OverlayFrame.ShuffleReply(List.of(B), List.of(A)),
                 new Publications(
                         A,
                         "chat",
@@ -301,7 +299,6 @@ class GoldenFramesTest {
                 new StoreDigest("flags", CONTEXT, true),
                 new StoreList(true, List.of(new StoreList.Held("flags", 300))),
                 new StateRequest("flags", -9, new Cursor(Bytes.utf8("d"), new Dot(B, 3))),
-                new AppliedQuery("flags", 9, new Dot(A, 12)),
                 new Applied("flags", 9, CONTEXT),
                 new InventoryQuery("flags", -2),
                 new IdleSummary("flags", "users", List.of("jobs"), -2, true),
@@ -341,6 +338,12 @@ class GoldenFramesTest {
                 "stream-digest-with-uptime",
                 List.of(new StreamDigest(List.of(new StreamState(A, "chat", 3, 1, 2)), 1_500)));
         frames.put("store-digest-with-sum", List.of(new StoreDigest("flags", CONTEXT, false, -2L)));
+        frames.put(
+                "applied-queries",
+                List.of(
+                        new AppliedQuery("flags", 9, 0, 0),
+                        new AppliedQuery("flags", 9, -2, 0),
+                        new AppliedQuery("flags", 9, 0, 7)));
         frames.put("state-request-for-chunks", List.of(new StateRequest("flags", -9, null, 16)));
         CausalContext forgetful = new CausalContext(
                 CONTEXT.runs(),

@@ -85,8 +85,6 @@ final class RandomFrames {
                 OverlayFrame.Disconnect::new,
                 OverlayFrame.Join::new,
                 () -> new OverlayFrame.ForwardJoin(origin(), member().address(), random.nextInt(7)),
-                () -> new OverlayFrame.Shuffle(path(), random.nextInt(7), listOf(this::origin)),
-                () -> new OverlayFrame.ShuffleReply(path(), listOf(this::origin)),
                 this::publications,
                 () -> new DisseminationFrame.StreamDigest(listOf(this::streamState), 1 + random.nextInt(60_000)),
                 () -> new DisseminationFrame.StreamQuery(origin(), name()),
@@ -129,7 +127,7 @@ final class RandomFrames {
                         random.nextBoolean(),
                         1 + random.nextInt(3_600_000)),
                 () -> new AntiEntropyFrame.StateRequest(name(), random.nextLong(), cursor(), 2 + random.nextInt(99)),
-                () -> new AntiEntropyFrame.AppliedQuery(name(), number(), random.nextBoolean() ? dot() : null, -1, -3),
+                () -> new AntiEntropyFrame.AppliedQuery(name(), number(), -1, -3),
                 () -> new AntiEntropyFrame.Applied(name(), number(), context(), random.nextBoolean(), true, true, true),
                 () -> new AntiEntropyFrame.InventoryQuery(name(), random.nextLong()),
                 () -> new AntiEntropyFrame.IdleSummary(
@@ -378,12 +376,6 @@ final class RandomFrames {
 
     private int smallCount() {
         return random.nextInt(random.nextInt(50) == 0 ? 40 : 5);
-    }
-
-    private List<Origin> path() {
-        return Stream.generate(this::origin)
-                .limit(random.nextInt(OverlayFrame.MAX_STEPS + 1))
-                .toList();
     }
 
     private <T> List<T> listOf(Supplier<T> element) {

@@ -168,20 +168,13 @@ public sealed interface AntiEntropyFrame extends Frame
      *
      * @param store the store name
      * @param number the request id, from 1, which the response echoes
-     * @param upTo sent as null and ignored; it keeps its place in the layout
      * @param census the hash of the sender's census, which a voter must share; 0 if it has none
      * @param view the hash of the members that the sender asks for a read lease; 0 if it asks for none
      */
-    record AppliedQuery(String store, long number, @Nullable Dot upTo, long census, long view)
-            implements AntiEntropyFrame {
-        /** Creates a query that asks for no read lease. */
-        public AppliedQuery(String store, long number, @Nullable Dot upTo, long census) {
-            this(store, number, upTo, census, 0);
-        }
-
-        /** Creates the query of a member without a census. */
-        public AppliedQuery(String store, long number, @Nullable Dot upTo) {
-            this(store, number, upTo, 0);
+    record AppliedQuery(String store, long number, long census, long view) implements AntiEntropyFrame {
+        /** Creates a query. The third argument is ignored. */
+        public AppliedQuery(String store, long number, @Nullable Void none, long census, long view) {
+            this(store, number, census, view);
         }
 
         @Override

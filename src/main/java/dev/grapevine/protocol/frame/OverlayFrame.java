@@ -2,7 +2,6 @@ package dev.grapevine.protocol.frame;
 
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Origin;
-import java.util.List;
 
 /**
  * The frames that maintain the overlay in partial-view mode. See Leitão, Pereira and Rodrigues, "HyParView: a
@@ -12,14 +11,11 @@ import java.util.List;
  */
 public sealed interface OverlayFrame extends Frame {
 
-    /** The maximum length of a random walk, in hops taken and remaining. A longer walk is rejected. */
+    /** The maximum length of a {@link ForwardJoin} walk, in hops. A longer walk is rejected. */
     int MAX_STEPS = 16;
 
     /** The length of a {@link Vacancy} walk. In a steady cluster, it leaves about 2 % of the views with a free slot. */
     int VACANCY_STEPS = 32;
-
-    /** The maximum number of members in a shuffle sample. A larger sample is rejected. */
-    int MAX_SAMPLE = 64;
 
     @Override
     default int size() {
@@ -69,33 +65,6 @@ public sealed interface OverlayFrame extends Frame {
 
     /** States that the receiver is not in the sender's active view. It also serves to refuse a request. */
     record Disconnect() implements OverlayFrame {}
-
-    /**
-     * A random walk by which two members exchange samples of their views.
-     *
-     * @param path the members that have sent it, from the initiator to the sender
-     * @param steps the remaining hops; together with the path, at most {@link #MAX_STEPS}
-     * @param sample the initiator's sample, including itself; at most {@link #MAX_SAMPLE}
-     */
-    record Shuffle(List<Origin> path, int steps, List<Origin> sample) implements OverlayFrame {
-        @Override
-        public int size() {
-            return 16 + SizeBounds.ORIGIN * (path.size() + sample.size());
-        }
-    }
-
-    /**
-     * The response to a shuffle, which returns along the reverse path.
-     *
-     * @param path the remaining path, with the receiver's next hop last; empty if the receiver is the initiator
-     * @param sample the sample of the member at the end of the walk, at most {@link #MAX_SAMPLE}
-     */
-    record ShuffleReply(List<Origin> path, List<Origin> sample) implements OverlayFrame {
-        @Override
-        public int size() {
-            return 16 + SizeBounds.ORIGIN * (path.size() + sample.size());
-        }
-    }
 
     /**
      * Asks the receiver to close a link that the sender does not need. This is not a failure, and triggers no probe,

@@ -59,9 +59,4 @@ final class PassiveView {
     @Nullable Origin random(Predicate<Origin> wanted) {
         return RandomSelection.one(members, wanted, random);
     }
-
-    /** Returns up to {@code count} random members. */
-    List<Origin> sample(int count) {
-        return RandomSelection.some(members, count, random);
-    }
 }

@@ -23,17 +23,4 @@ final class RandomSelection {
         }
         return fitting.isEmpty() ? null : fitting.get(random.nextInt(fitting.size()));
     }
-
-    /** Returns up to {@code count} members in random order. */
-    static List<Origin> some(Collection<Origin> members, int count, RandomGenerator random) {
-        List<Origin> left = new ArrayList<>(members);
-        List<Origin> drawn = new ArrayList<>();
-        while (drawn.size() < count && !left.isEmpty()) {
-            int index = random.nextInt(left.size());
-            drawn.add(left.get(index));
-            left.set(index, left.get(left.size() - 1));
-            left.remove(left.size() - 1);
-        }
-        return drawn;
-    }
 }

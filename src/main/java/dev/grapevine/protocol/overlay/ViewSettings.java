@@ -20,8 +20,6 @@ import java.time.Duration;
  *     default 6. From 1 to 15
  * @param passiveWalk the number of remaining hops at which a join is added to a passive view (PRWL); default 3.
  *     From 1 to {@code activeWalk}
- * @param shuffleActive unused, because the passive view is drawn from the member table; default 3
- * @param shufflePassive unused as well; default 4. The sum of the two can be at most 63
  * @param shuffleInterval the interval at which a node redraws its passive view from the member table; default 30 s,
  *     shortened by up to half by jitter
  * @param renewInterval the interval at which a node asks a random present member to become a neighbour even if its view
@@ -33,28 +31,23 @@ public record ViewSettings(
         int passiveView,
         int activeWalk,
         int passiveWalk,
-        int shuffleActive,
-        int shufflePassive,
         Duration shuffleInterval,
         Duration renewInterval) {
 
     private static final ViewSettings DEFAULT =
-            new ViewSettings(10, 60, 6, 3, 3, 4, Duration.ofSeconds(30), Duration.ofMinutes(5));
+            new ViewSettings(10, 60, 6, 3, Duration.ofSeconds(30), Duration.ofMinutes(5));
 
     /**
      * Validates the settings.
      *
      * @throws IllegalArgumentException if a view size or interval is not positive, a walk length is not between 1 and
-     *     {@link OverlayFrame#MAX_STEPS} - 1, the passive walk is longer than the active walk, or a shuffle sample
-     *     exceeds {@link OverlayFrame#MAX_SAMPLE}
+     *     {@link OverlayFrame#MAX_STEPS} - 1, or the passive walk is longer than the active walk
      */
     public ViewSettings {
         between(1, activeView, Integer.MAX_VALUE, "activeView");
         between(1, passiveView, Integer.MAX_VALUE, "passiveView");
         between(1, activeWalk, OverlayFrame.MAX_STEPS - 1, "activeWalk");
         between(1, passiveWalk, activeWalk, "passiveWalk");
-        between(0, shuffleActive, OverlayFrame.MAX_SAMPLE - 1, "shuffleActive");
-        between(0, shufflePassive, OverlayFrame.MAX_SAMPLE - 1 - shuffleActive, "shufflePassive");
         positive(shuffleInterval, "shuffleInterval");
         positive(renewInterval, "renewInterval");
     }
@@ -72,15 +65,7 @@ public record ViewSettings(
      * @return the modified copy
      */
     public ViewSettings withViews(int activeView, int passiveView) {
-        return new ViewSettings(
-                activeView,
-                passiveView,
-                activeWalk,
-                passiveWalk,
-                shuffleActive,
-                shufflePassive,
-                shuffleInterval,
-                renewInterval);
+        return new ViewSettings(activeView, passiveView, activeWalk, passiveWalk, shuffleInterval, renewInterval);
     }
 
     /**
@@ -91,36 +76,7 @@ public record ViewSettings(
      * @return the modified copy
      */
     public ViewSettings withWalks(int activeWalk, int passiveWalk) {
-        return new ViewSettings(
-                activeView,
-                passiveView,
-                activeWalk,
-                passiveWalk,
-                shuffleActive,
-                shufflePassive,
-                shuffleInterval,
-                renewInterval);
-    }
-
-    /**
-     * Returns a copy with the given shuffle sample sizes.
-     *
-     * @param shuffleActive the new {@link #shuffleActive()}
-     * @param shufflePassive the new {@link #shufflePassive()}
-     * @return the modified copy
-     * @deprecated has no effect, because the passive view is drawn from the member table
-     */
-    @Deprecated(since = "0.9.0")
-    public ViewSettings withShuffle(int shuffleActive, int shufflePassive) {
-        return new ViewSettings(
-                activeView,
-                passiveView,
-                activeWalk,
-                passiveWalk,
-                shuffleActive,
-                shufflePassive,
-                shuffleInterval,
-                renewInterval);
+        return new ViewSettings(activeView, passiveView, activeWalk, passiveWalk, shuffleInterval, renewInterval);
     }
 
     /**
@@ -130,15 +86,7 @@ public record ViewSettings(
      * @return the modified copy
      */
     public ViewSettings withShuffleInterval(Duration shuffleInterval) {
-        return new ViewSettings(
-                activeView,
-                passiveView,
-                activeWalk,
-                passiveWalk,
-                shuffleActive,
-                shufflePassive,
-                shuffleInterval,
-                renewInterval);
+        return new ViewSettings(activeView, passiveView, activeWalk, passiveWalk, shuffleInterval, renewInterval);
     }
 
     /**
@@ -148,14 +96,6 @@ public record ViewSettings(
      * @return the modified copy
      */
     public ViewSettings withRenewInterval(Duration renewInterval) {
-        return new ViewSettings(
-                activeView,
-                passiveView,
-                activeWalk,
-                passiveWalk,
-                shuffleActive,
-                shufflePassive,
-                shuffleInterval,
-                renewInterval);
+        return new ViewSettings(activeView, passiveView, activeWalk, passiveWalk, shuffleInterval, renewInterval);
     }
 }

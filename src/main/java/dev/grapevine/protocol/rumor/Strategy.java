@@ -44,9 +44,9 @@ public record Strategy(Direction direction, StopRule stop, Judgement judgement, 
             rumorMongering(Direction.PUSH_PULL, new Counter(3), Judgement.FEEDBACK, true);
 
     /**
-     * Pushes each write once, along a broadcast tree, instead of spreading it in rounds. This is the default. Members of
-     * 0.8.0 get the writes by {@link #RUMOR_MONGERING}. A member uses that strategy instead of this one if it changes any
-     * other of the {@link RumorSettings}, or has a gossip budget.
+     * Pushes each write once, along a broadcast tree, instead of spreading it in rounds. This is the default. A
+     * member uses {@link #RUMOR_MONGERING} instead if it changes any other of the {@link RumorSettings}, or has a gossip
+     * budget.
      *
      * @since 0.9.0
      */

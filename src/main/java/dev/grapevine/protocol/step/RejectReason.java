@@ -47,8 +47,6 @@ public enum RejectReason {
     TOO_MANY_REQUESTS,
     /** A new topic, store, service or queue exceeded the limit. */
     TOO_MANY_STREAMS,
-    /** An HLC timestamp was ahead of the wall clock by more than the drift limit. Only release 0.1.0 rejects these. */
-    CLOCK_DRIFT,
     /** A causal context had too many origins or non-contiguous dots. The operation will be offered again. */
     CONTEXT_OVERFLOW,
     /**

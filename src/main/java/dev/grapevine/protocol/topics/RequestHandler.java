@@ -8,7 +8,6 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.UnknownStream;
 import dev.grapevine.protocol.frame.Lane;
-import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.RejectReason;
@@ -125,7 +124,7 @@ final class RequestHandler {
         } else if (stream != null && stream.isOpen() && neighbour != null) { // else another neighbour may know
             StreamState state = stream.state(neighbour.start(stream));
             out.add(new Effect.Send(from, stream.lane(), new StreamDigest(List.of(state))));
-        } else if (stream == null && topology.cluster().peers().speaks(from, ProtocolVersion.UNKNOWN_STREAMS)) {
+        } else if (stream == null && topology.cluster().peers().isLinked(from)) {
             out.add(new Effect.Send(from, Lane.CONTROL, new UnknownStream(query.origin(), query.topic())));
         }
     }

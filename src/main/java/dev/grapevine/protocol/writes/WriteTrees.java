@@ -115,11 +115,11 @@ public final class WriteTrees {
         return settings.equals(RumorSettings.defaults()) && gossipBudget == 0;
     }
 
-    /** Forwards another member's valid batch, and returns whether it is new. */
-    public boolean receive(Origin from, Origin writer, Operations batch, long now, Effects out) {
+    /** Forwards another member's valid batch. */
+    public void receive(Origin from, Origin writer, Operations batch, long now, Effects out) {
         Tree tree = open(writer);
         if (tree == null) {
-            return false;
+            return;
         }
         if (from.equals(writer)) {
             tree.parent = writer;
@@ -132,7 +132,7 @@ public final class WriteTrees {
             if (!from.equals(tree.parent)) {
                 send(from, Kind.DETACH, List.of(tree.position()), out);
             }
-            return false;
+            return;
         }
         requestMissing(tree, from, batch.sequence(), out);
         tree.last = Math.max(tree.last, batch.sequence());
@@ -151,7 +151,6 @@ public final class WriteTrees {
         retained.add(new Retained(tree, batch, bytes, now));
         retainedBytes += bytes;
         evict(now);
-        return true;
     }
 
     private void requestMissing(Tree tree, Origin from, long arrived, Effects out) {

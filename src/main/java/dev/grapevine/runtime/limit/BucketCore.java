@@ -170,10 +170,6 @@ final class BucketCore {
                 && peers.values().stream().allMatch(peer -> peer.isSilent() || peer.isSynced());
     }
 
-    boolean allHaveHorizons() {
-        return peers.values().stream().allMatch(BucketPeer::hasHorizon);
-    }
-
     long countUnsent() {
         return replicator.countUnsent();
     }
@@ -182,7 +178,7 @@ final class BucketCore {
     void execute(BucketCall call, List<Item> items) {
         long nanos = DEADLINE_NANOS;
         for (Item item : items) {
-            nanos = item.nanosToLive() > 0 ? Math.min(nanos, item.nanosToLive()) : nanos;
+            nanos = Math.min(nanos, item.nanosToLive());
         }
         for (int i = 0; i < items.size(); i++) {
             Command command = call.new Command(items.get(i), i, timer.clock() + nanos);

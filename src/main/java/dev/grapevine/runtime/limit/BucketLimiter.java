@@ -62,8 +62,7 @@ final class BucketLimiter implements RateLimiter {
         Arguments.check(
                 !Objects.requireNonNull(maxWait, "maxWait").isNegative(), "maxWait must not be negative", maxWait);
         String id = algorithm.type().name() + "/" + prefix + Objects.requireNonNull(key, "key");
-        var source = new PermitQueue.Source(
-                id, name, algorithm, command -> execute(key, command), () -> store.allHaveHorizons);
+        var source = new PermitQueue.Source(id, name, algorithm, command -> execute(key, command));
         return queue.await(source, maxWait)
                 .doOnSuccess(none -> observer.permitsRequested(name, true))
                 .doOnError(RateLimitExceededException.class, refused -> observer.permitsRequested(name, false));

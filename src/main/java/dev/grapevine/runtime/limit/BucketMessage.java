@@ -14,10 +14,8 @@ import java.util.List;
  * @param excluded the members that decide no keys in the sender's eyes: the silent ones, and itself if it is leaving
  * @param view the hash of the sender's {@link BucketView}
  * @param isComplete whether the sender owes the receiver no buckets
- * @param hasHorizon whether the sender's {@link PermitQueue} limits its reservations, which that of 0.8.0 does not
  */
-record BucketMessage(
-        Kind kind, List<MemberId> excluded, List<Item> items, long view, boolean isComplete, boolean hasHorizon) {
+record BucketMessage(Kind kind, List<MemberId> excluded, List<Item> items, long view, boolean isComplete) {
 
     /** On the wire, two kinds share a type if only one of them has items. */
     enum Kind {
@@ -62,7 +60,7 @@ record BucketMessage(
     /**
      * A bucket, a command or a key. Times are relative, so that no clocks are compared.
      *
-     * @param nanosToLive how long the receiver keeps the bucket, or may take for the command. 0.8.0 gives a command 0
+     * @param nanosToLive how long the receiver keeps the bucket, or may take for the command
      */
     record Item(
             BucketKey key,
@@ -112,7 +110,7 @@ record BucketMessage(
                 message.items.forEach(item ->
                         out.putLong(item.resetNanos).putLong(item.generation).putLong(item.stamp));
             }
-            out.put((byte) (message.hasHorizon ? 1 : 0));
+            out.put((byte) 1); // without it, members of protocol version 8 reserve permits beyond their horizon
             return Bytes.wrap(out.array(), 0, out.position());
         }
 
@@ -151,7 +149,7 @@ record BucketMessage(
                         in.getLong(),
                         in.getLong()));
             }
-            return new BucketMessage(kind, excluded, items, view, isComplete, in.hasRemaining() && in.get() != 0);
+            return new BucketMessage(kind, excluded, items, view, isComplete);
         }
     };
 }

@@ -73,7 +73,6 @@ final class BucketPeer {
     private final Set<Exchange> open = new LinkedHashSet<>();
     private Health health = Health.RESPONSIVE;
     private boolean isLeaving;
-    private boolean hasHorizon = true;
 
     /** It is in sync when it has confirmed the current epoch: that it owes this member nothing, or knows of its leave. */
     private long epoch = 1;
@@ -96,10 +95,6 @@ final class BucketPeer {
 
     boolean isLeaving() {
         return isLeaving;
-    }
-
-    boolean hasHorizon() {
-        return hasHorizon;
     }
 
     boolean isSynced() {
@@ -128,7 +123,6 @@ final class BucketPeer {
     /** Returns whether it has just begun to owe buckets that are worth waiting for. */
     boolean onMessage(BucketMessage message, boolean excludesThisMember) {
         contactAt = timer.clock();
-        hasHorizon = message.hasHorizon();
         health = excludesThisMember && isSynced() && !isSilent() ? Health.UNRELIABLE : health;
         return !message.isComplete() && isSynced() && health == Health.RESPONSIVE;
     }

@@ -46,9 +46,6 @@ final class BucketRouter implements BucketStore, BucketCore.Effects {
     /** Completes when the other members know that this one holds buckets. */
     final Mono<Void> announced;
 
-    /** False while a member of 0.8.0 serves the store. */
-    volatile boolean allHaveHorizons = true;
-
     private volatile boolean isOpen;
     private volatile boolean isClosed;
     private @Nullable Disposable timer;
@@ -171,7 +168,6 @@ final class BucketRouter implements BucketStore, BucketCore.Effects {
     private void tick() {
         cancelTimer(); // another one, if this tick was already on its way when it was replaced
         core.tick();
-        allHaveHorizons = core.allHaveHorizons();
     }
 
     private void cancelTimer() {

@@ -149,6 +149,6 @@ final class BucketSender {
             }
         }
         boolean isComplete = to != null && !replicator.owes(to);
-        return new BucketMessage(kind, excluded, items, replicator.viewHash(), isComplete, true);
+        return new BucketMessage(kind, excluded, items, replicator.viewHash(), isComplete);
     }
 }

@@ -11,7 +11,7 @@ record BucketView(MemberId self, boolean hasSelf, List<BucketPeer> peers) {
     /** The other holders of a key, in rank order, and this member's place among all holders. */
     record Holders(List<BucketPeer> peers, boolean hasSelf, boolean isOwner) {}
 
-    /** Never 0, which 0.8.0 takes for an older member. */
+    /** Members compare their hashes, so the low bit is part of the protocol. */
     long hash() {
         return (peers.stream().mapToLong(peer -> hash(peer.member.id())).sum() + (hasSelf ? hash(self) : 0)) | 1;
     }

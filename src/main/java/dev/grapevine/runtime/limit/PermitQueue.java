@@ -15,7 +15,6 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -31,7 +30,7 @@ import reactor.core.publisher.MonoSink;
  * <p>A line reserves only the permits that are free within its <b>horizon</b> of at most a second, so a wait that is
  * abandoned costs the cluster no more. A permit that falls due goes to the first caller. A surplus one is returned if it
  * is the key's last, and otherwise kept for a later caller. The horizon grows with the caller's age, so the oldest
- * caller of the cluster usually reserves first. Members of 0.8.0 have no horizon, so beside them a line has none either.
+ * caller of the cluster usually reserves first.
  */
 final class PermitQueue {
 
@@ -51,12 +50,7 @@ final class PermitQueue {
     private static final long MAX_TOLERANCE_NANOS = MILLISECONDS.toNanos(250);
 
     /** The bucket of one key. */
-    record Source(
-            String id,
-            String limiter,
-            LimitAlgorithm algorithm,
-            Function<byte[], Mono<Usage>> bucket,
-            BooleanSupplier allHaveHorizons) {}
+    record Source(String id, String limiter, LimitAlgorithm algorithm, Function<byte[], Mono<Usage>> bucket) {}
 
     private static final class Caller {
         final long number;
@@ -291,8 +285,7 @@ final class PermitQueue {
         private long horizon(Caller caller, long now) {
             double age = Math.max(now - caller.arrivedAt, nextFreeAt - caller.arrivedAt);
             long growth = (long) (HORIZON_STEP_NANOS * StrictMath.log1p(age / MIN_BACKOFF_NANOS) / StrictMath.log(2));
-            boolean isLimited = source.allHaveHorizons.getAsBoolean();
-            return isLimited ? Math.min(MIN_HORIZON_NANOS + growth, MAX_HORIZON_NANOS) : MAX_WAIT_NANOS;
+            return Math.min(MIN_HORIZON_NANOS + growth, MAX_HORIZON_NANOS);
         }
 
         private void giveBack(Permit permit, long now) {

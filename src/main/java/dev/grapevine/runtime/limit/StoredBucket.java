@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>The more used copy wins, so that a merge frees no permits. A write that gives permits back, such as a reset, would
  * lose by that rule. It therefore starts a new <b>generation</b>, which beats all older ones for as long as a copy of
- * those may live. Generations and writes have {@linkplain BucketClock stamps}. Both are 0 in a bucket that 0.7.0 wrote
- * last, which hand-overs pass from release to release until it expires.
+ * those may live. Generations and writes have {@linkplain BucketClock stamps}. Both can be 0 in a bucket that was last
+ * written under protocol version 7, which hand-overs pass from release to release until it expires.
  */
 final class StoredBucket extends BucketKey {
 

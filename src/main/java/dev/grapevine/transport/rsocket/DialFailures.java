@@ -1,6 +1,7 @@
 package dev.grapevine.transport.rsocket;
 
 import dev.grapevine.membership.Address;
+import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.transport.LinkRefusedException;
@@ -42,7 +43,10 @@ final class DialFailures {
             case FOREIGN_CLUSTER -> peer + " belongs to another cluster";
             case WRONG_VERSION ->
                 peer + " supports only the incompatible protocol versions " + remote.minVersion() + " to "
-                        + remote.version();
+                        + remote.version()
+                        + (remote.version() < ProtocolVersion.OLDEST
+                                ? ", and must first be upgraded to " + ProtocolVersion.OLDEST_RELEASE
+                                : "");
             case SELF -> peer + " is this member itself";
             case SUPERSEDED -> peer + " is superseded by a later epoch of its id or by another member at its address";
             case PREDECESSOR -> peer + " is an earlier epoch of this member's id that is still running";

@@ -8,11 +8,9 @@ import dev.grapevine.protocol.frame.OverlayFrame.Disconnect;
 import dev.grapevine.protocol.frame.OverlayFrame.ForwardJoin;
 import dev.grapevine.protocol.frame.OverlayFrame.Join;
 import dev.grapevine.protocol.frame.OverlayFrame.Neighbour;
-import dev.grapevine.protocol.frame.OverlayFrame.Shuffle;
-import dev.grapevine.protocol.frame.OverlayFrame.ShuffleReply;
+import dev.grapevine.protocol.frame.OverlayFrame.Vacancy;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.RejectReason;
-import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -51,32 +49,9 @@ class HostileNeighbourTest {
     }
 
     @Test
-    void aShuffleThatNamesMoreThanAnyoneMay() {
-        List<Origin> many = Collections.nCopies(OverlayFrame.MAX_SAMPLE + 1, member(9));
-        assertOnlyRejected(RejectReason.INVALID_RANGE, new Shuffle(List.of(member(1)), 0, many));
-        assertOnlyRejected(RejectReason.FORGED_ORIGIN, new ShuffleReply(List.of(), many));
-    }
-
-    @Test
     void walksOfMoreStepsThanThereMayBe() {
         assertOnlyRejected(RejectReason.INVALID_RANGE, new ForwardJoin(member(9), SimulatedOverlay.address(9), 17));
         assertOnlyRejected(RejectReason.INVALID_RANGE, new ForwardJoin(member(9), SimulatedOverlay.address(9), -1));
-        assertOnlyRejected(RejectReason.INVALID_RANGE, new Shuffle(List.of(member(1)), 16, List.of()));
-        assertOnlyRejected(RejectReason.INVALID_RANGE, new Shuffle(List.of(member(1)), -1, List.of()));
-        List<Origin> far = Collections.nCopies(OverlayFrame.MAX_STEPS, member(9));
-        assertOnlyRejected(RejectReason.FORGED_ORIGIN, new ShuffleReply(far, List.of()));
-    }
-
-    @Test
-    void aShuffleInTheNameOfAnother() {
-        assertOnlyRejected(RejectReason.FORGED_ORIGIN, new Shuffle(List.of(), 1, List.of()));
-        assertOnlyRejected(RejectReason.FORGED_ORIGIN, new Shuffle(List.of(member(2)), 1, List.of()));
-        assertOnlyRejected(RejectReason.FORGED_ORIGIN, new Shuffle(List.of(member(0), member(1)), 1, List.of()));
-    }
-
-    @Test
-    void anAnswerToAShuffleThatWasNeverSent() {
-        assertOnlyRejected(RejectReason.FORGED_ORIGIN, new ShuffleReply(List.of(), List.of(member(9))));
     }
 
     @Test
@@ -90,25 +65,18 @@ class HostileNeighbourTest {
     }
 
     @Test
-    void theMembersThatAShuffleNamesNeverEnterThePassiveView() {
-        List<Origin> passive = script.views.passive();
-        script.hears(1, new Shuffle(List.of(member(1)), 0, List.of(member(70), member(9), member(71))));
-        assertThat(script.views.passive()).isEqualTo(passive);
-    }
-
-    @Test
-    void aFloodOfShufflesIsServedAsFarAsTheAllowanceGoes() {
+    void aFloodOfWalksIsServedAsFarAsTheAllowanceGoes() {
         int answers = 0;
         int refusals = 0;
         for (int i = 0; i < 1_000; i++) {
-            List<Effect> effects = script.hears(1, new Shuffle(List.of(member(1)), 0, List.of(member(9))));
+            List<Effect> effects = script.hears(1, new Vacancy(member(9), 1));
             answers += effects.stream().anyMatch(effect -> effect instanceof Effect.Send) ? 1 : 0;
             refusals += (int) rejected(effects, RejectReason.TOO_MANY_REQUESTS);
         }
-        assertThat(answers).isLessThanOrEqualTo(64);
+        assertThat(answers).isBetween(1, 64);
         assertThat(answers + refusals).isEqualTo(1_000);
         script.millis += 1_000;
-        assertThat(script.hears(1, new Shuffle(List.of(member(1)), 0, List.of(member(9)))))
+        assertThat(script.hears(1, new Vacancy(member(9), 1)))
                 .as("it comes back with time")
                 .noneMatch(effect -> effect instanceof Effect.Rejected);
     }

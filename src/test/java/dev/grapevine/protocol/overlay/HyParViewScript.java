@@ -24,7 +24,6 @@ class HyParViewScript {
             ViewSettings.defaults().withViews(2, 4).withWalks(3, 1).withRenewInterval(Duration.ofHours(1));
 
     final List<Effect> effects = new ArrayList<>();
-    final List<Integer> older = new ArrayList<>();
     final List<Address> dialled = new ArrayList<>();
     final TreeSet<Integer> present = new TreeSet<>();
     final TreeSet<Origin> open = new TreeSet<>();
@@ -47,7 +46,7 @@ class HyParViewScript {
 
                 @Override
                 public boolean speaks(Origin peer, int version) {
-                    return !older.contains(SimulatedOverlay.numberOf(peer));
+                    return true;
                 }
 
                 @Override

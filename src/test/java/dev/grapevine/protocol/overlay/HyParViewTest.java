@@ -8,8 +8,6 @@ import dev.grapevine.protocol.frame.OverlayFrame.Disconnect;
 import dev.grapevine.protocol.frame.OverlayFrame.ForwardJoin;
 import dev.grapevine.protocol.frame.OverlayFrame.Join;
 import dev.grapevine.protocol.frame.OverlayFrame.Neighbour;
-import dev.grapevine.protocol.frame.OverlayFrame.Shuffle;
-import dev.grapevine.protocol.frame.OverlayFrame.ShuffleReply;
 import dev.grapevine.protocol.step.Effect;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -235,28 +233,6 @@ class HyParViewTest extends HyParViewScript {
         IntStream.rangeClosed(20, 60).forEach(present::add);
         assertThat(run(30_000)).isEmpty();
         assertThat(views.passive()).hasSize(4).allMatch(member -> SimulatedOverlay.numberOf(member) >= 20);
-    }
-
-    @Test
-    void aShuffleOfAnOlderMemberIsAnsweredAlongItsPathFromThePassiveView() {
-        withNeighbours();
-        List<Effect> effects = hears(1, new Shuffle(List.of(member(8), member(1)), 2, List.of(member(8), member(3))));
-        ShuffleReply reply = (ShuffleReply) ((Effect.Send) effects.get(0)).frame();
-        assertThat(effects).containsExactly(says(1, reply));
-        assertThat(reply.path()).containsExactly(member(8));
-        assertThat(reply.sample()).hasSize(2).isSubsetOf(views.passive());
-    }
-
-    @Test
-    void aShuffleIsAnsweredFromTheMemberTableBeforeTheFirstRedraw() {
-        IntStream.rangeClosed(1, 40).forEach(present::add);
-        hears(1, new Neighbour(false));
-        hears(2, new Neighbour(false));
-        views.enter(now(), effects::add);
-        assertThat(views.passive()).isEmpty();
-        List<Effect> effects = hears(1, new Shuffle(List.of(member(1)), 2, List.of(member(1), member(3))));
-        assertThat(((ShuffleReply) ((Effect.Send) effects.get(0)).frame()).sample())
-                .hasSize(2);
     }
 
     @Test

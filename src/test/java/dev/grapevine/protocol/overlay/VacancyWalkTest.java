@@ -28,30 +28,30 @@ class VacancyWalkTest extends HyParViewScript {
     void fillView() {
         IntStream.rangeClosed(1, 9).forEach(present::add);
         IntStream.rangeClosed(1, 5).forEach(peer -> hears(peer, new Neighbour(false)));
-        older.addAll(List.of(3, 4, 5));
         views.enter(now(), effects::add);
         assertThat(taken()).isEmpty();
     }
 
+    private List<Effect> toAnyOf(Vacancy walk, int... neighbours) {
+        return IntStream.of(neighbours)
+                .<Effect>mapToObj(peer -> says(peer, walk))
+                .toList();
+    }
+
     @Test
     void aMemberThatLacksOneNeighbourAdvertisesOnceAndDialsNobody() {
-        assertThat(linkDown(1)).containsExactly(down(1), says(2, OWN));
+        assertThat(linkDown(1)).hasSize(2).startsWith(down(1)).last().isIn(toAnyOf(OWN, 2, 3, 4, 5));
         assertThat(run(60_000)).isEmpty();
         assertThat(dialled).isEmpty();
     }
 
     @Test
     void aFullViewForwardsTheWalkUntilItsStepsAreUsedUp() {
-        assertThat(hears(1, new Vacancy(member(9), 1))).containsExactly(says(2, new Vacancy(member(9), 0)));
+        assertThat(hears(1, new Vacancy(member(9), 1)))
+                .singleElement()
+                .isIn(toAnyOf(new Vacancy(member(9), 0), 2, 3, 4, 5));
         assertThat(hears(1, new Vacancy(member(9), 0))).isEmpty();
         assertThat(dialled).isEmpty();
-    }
-
-    @Test
-    void aWalkIsNotSentToAnOlderMember() {
-        older.add(2);
-
-        assertThat(hears(1, new Vacancy(member(9), 5))).isEmpty();
     }
 
     @Test
@@ -59,7 +59,9 @@ class VacancyWalkTest extends HyParViewScript {
         linkDown(5);
 
         assertThat(hears(1, new Vacancy(member(9), 5))).isEmpty();
-        assertThat(hears(1, new Vacancy(member(8), 5))).containsExactly(says(2, new Vacancy(member(8), 4)));
+        assertThat(hears(1, new Vacancy(member(8), 5)))
+                .singleElement()
+                .isIn(toAnyOf(new Vacancy(member(8), 4), 2, 3, 4));
         assertThat(dialled).containsExactly(SimulatedOverlay.address(9));
         assertThat(linkUp(9)).containsExactly(says(9, new Neighbour(false)));
     }
@@ -70,7 +72,8 @@ class VacancyWalkTest extends HyParViewScript {
 
         for (int advertised : List.of(0, 3, 70)) {
             assertThat(hears(1, new Vacancy(member(advertised), 5)))
-                    .containsExactly(says(2, new Vacancy(member(advertised), 4)));
+                    .singleElement()
+                    .isIn(toAnyOf(new Vacancy(member(advertised), 4), 2, 3, 4));
         }
         assertThat(dialled).isEmpty();
     }
@@ -81,7 +84,7 @@ class VacancyWalkTest extends HyParViewScript {
         hears(2, new Vacancy(member(9), 5));
         linkUp(9);
 
-        assertThat(hears(9, new Disconnect())).containsExactly(says(2, OWN));
+        assertThat(hears(9, new Disconnect())).singleElement().isIn(toAnyOf(OWN, 2, 3, 4, 5));
     }
 
     /** Otherwise two members that cannot reach each other would take turns to dial for ever. */

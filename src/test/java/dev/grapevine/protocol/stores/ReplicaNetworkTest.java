@@ -81,7 +81,6 @@ class ReplicaNetworkTest {
         assertThat(net.isShownAsHeld()).as("seed %d: shown as held", seed).isTrue();
         assertThat(net.changesThatChangedNothing).as("seed %d", seed).isZero();
         assertThat(net.rejected(RejectReason.FORGED_ORIGIN)).as("seed %d", seed).isZero();
-        assertThat(net.rejected(RejectReason.CLOCK_DRIFT)).as("seed %d", seed).isZero();
         assertThat(net.noted(ProtocolEvent.STATE_DIVERGED)).as("seed %d", seed).isZero();
         net.run(20_000);
         long before = net.operationsSent;

@@ -61,10 +61,6 @@ public final class Fixture {
         return node;
     }
 
-    public void setVersion(Origin peer, int version) {
-        cluster.table.setVersion(peer, version);
-    }
-
     /** The member is one of the cluster. */
     public void present(Origin member) {
         cluster.present.put(member, member(member));

@@ -98,7 +98,7 @@ class BucketCoreTest implements BucketCore.Effects {
     }
 
     private void receive(Kind kind, List<MemberId> excluded, boolean isComplete) {
-        BucketMessage request = new BucketMessage(kind, excluded, List.of(), 1, isComplete, true);
+        BucketMessage request = new BucketMessage(kind, excluded, List.of(), 1, isComplete);
         step(() -> core.onRequest(peer, request, new BucketCall(1, excluded, call -> {})));
     }
 
@@ -112,8 +112,8 @@ class BucketCoreTest implements BucketCore.Effects {
     }
 
     private void confirm(Exchange exchange) {
-        step(() -> core.onReply(
-                exchange, new BucketMessage(COPY, List.of(), List.of(), exchange.message.view(), true, true)));
+        step(() ->
+                core.onReply(exchange, new BucketMessage(COPY, List.of(), List.of(), exchange.message.view(), true)));
     }
 
     private void sync() {
@@ -253,7 +253,7 @@ class BucketCoreTest implements BucketCore.Effects {
     void aPeerThatIsSilentForTheCallerGets150MillisToAnswer() {
         sync();
         pass(500);
-        step(() -> core.execute(call(peer.id()), List.of(command(foreign, 1, 0))));
+        step(() -> core.execute(call(peer.id()), List.of(command(foreign, 1, BucketCore.DEADLINE_NANOS))));
         Exchange run = expect(RUN, 1);
 
         pass(149);
@@ -320,19 +320,6 @@ class BucketCoreTest implements BucketCore.Effects {
         pass(400);
 
         assertThat(core.countUnsent()).isEqualTo(300_000);
-    }
-
-    @Test
-    void aPeerWithoutAHorizonCountsUntilItIsGone() {
-        step(core::tick);
-        Exchange sync = expect(SYNC, 0);
-        assertThat(core.allHaveHorizons()).isTrue();
-
-        step(() -> core.onReply(sync, new BucketMessage(COPY, List.of(), List.of(), 1, true, false)));
-        assertThat(core.allHaveHorizons()).isFalse();
-        core.advance(members.subList(0, 1), members.subList(0, 1), now);
-
-        assertThat(core.allHaveHorizons()).isTrue();
     }
 
     @Test

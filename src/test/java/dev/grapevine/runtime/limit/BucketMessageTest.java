@@ -29,15 +29,10 @@ class BucketMessageTest {
     @Test
     void aCopyKeepsItsLayoutAndIgnoresFurtherBytes() {
         Item item = new Item(new BucketKey(3, 4), 5, true, Bytes.utf8("a"), 6, 7, 8);
-        BucketMessage message = new BucketMessage(BucketMessage.Kind.COPY, EXCLUDED, List.of(item), 9, false, true);
+        BucketMessage message = new BucketMessage(BucketMessage.Kind.COPY, EXCLUDED, List.of(item), 9, false);
 
         assertThat(BucketMessage.CODEC.encode(message)).isEqualTo(hex(HEAD + TAIL + " 01"));
         assertThat(BucketMessage.CODEC.decode(hex(HEAD + TAIL + " 01 ff"))).isEqualTo(message);
-    }
-
-    @Test
-    void aMessageOf080HasNoHorizon() {
-        assertThat(BucketMessage.CODEC.decode(hex(HEAD + TAIL)).hasHorizon()).isFalse();
     }
 
     @Test

@@ -29,7 +29,7 @@ class RefusalLogTest {
         assertThat(warnings)
                 .containsExactly(
                         "FOREIGN_CLUSTER at 1",
-                        "WRONG_VERSION at 2. Only adjacent releases form a cluster: upgrade older members through 0.5.0, one release at a time");
+                        "WRONG_VERSION at 2. Only adjacent releases form a cluster: upgrade older members through 0.9.0, one release at a time");
     }
 
     @Test

@@ -165,7 +165,7 @@ class ConfirmationCoordinatorTest {
         at.core.write(TWIN, Fixture.bytes("k"), value.toBytes(), at.now, effect -> {});
 
         assertThat(queried(answerWithEmptyTwin(questions, THIRD))).containsExactly(STORE, STORE, TWIN, TWIN);
-        assertThat(Fixture.sent(at.receive(PEER, new AppliedQuery(STORE, 1, null)), Applied.class))
+        assertThat(Fixture.sent(at.receive(PEER, new AppliedQuery(STORE, 1, 0, 0)), Applied.class))
                 .extracting(Applied::isTwinEmpty)
                 .containsExactly(false);
     }

@@ -51,7 +51,7 @@ class StoredConfirmationTest {
     }
 
     private List<Applied> query(Origin from, String store, long number) {
-        return sent(at.receive(from, new AppliedQuery(store, number, null)), Applied.class);
+        return sent(at.receive(from, new AppliedQuery(store, number, 0, 0)), Applied.class);
     }
 
     private List<Effect> synced(long position) {

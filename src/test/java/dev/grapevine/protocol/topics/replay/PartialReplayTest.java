@@ -22,7 +22,6 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import dev.grapevine.protocol.frame.DisseminationFrame.UnknownStream;
 import dev.grapevine.protocol.frame.PathMetrics;
-import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.topics.Fixture;
 import java.time.Duration;
@@ -103,14 +102,11 @@ class PartialReplayTest {
     }
 
     @Test
-    void aQueryForAnUnknownStreamIsAnsweredIfTheNeighbourCanReadTheAnswer() {
+    void aQueryForAnUnknownStreamIsAnswered() {
         Fixture node = Fixture.partial(DisseminationSettings.defaults(), BEN, CLE);
-        node.setVersion(BEN, ProtocolVersion.CURRENT);
-        node.setVersion(CLE, ProtocolVersion.UNKNOWN_STREAMS - 1);
 
         assertThat(node.receive(BEN, new StreamQuery(ANN, NEWS)))
                 .containsExactly(Fixture.control(BEN, new UnknownStream(ANN, NEWS)));
-        assertThat(node.receive(CLE, new StreamQuery(ANN, NEWS))).isEmpty();
     }
 
     @Test
