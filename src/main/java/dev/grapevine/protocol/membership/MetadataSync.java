@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.membership;
 
+import dev.grapevine.internal.Backoffs;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.MemberRumor;
@@ -256,8 +257,8 @@ final class MetadataSync {
     /** Returns a delay that doubles per round up to the sync interval, with up to 50% jitter. */
     private long backoff(int rounds) {
         long longest = settings.syncInterval().toNanos();
-        long wait = Math.min(longest, settings.probeTimeout().toNanos() << Math.min(rounds, 20));
-        return wait / 2 + random.nextLong(wait / 2 + 1);
+        long wait = Backoffs.exponential(settings.probeTimeout().toNanos(), rounds, longest);
+        return Backoffs.jittered(wait, random);
     }
 
     private void forget(Origin subject) {

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.overlay;
 
+import dev.grapevine.internal.Backoffs;
 import dev.grapevine.protocol.peer.IdleBudget;
 import java.util.random.RandomGenerator;
 
@@ -23,12 +24,7 @@ final class DialBackoff {
 
     /** Returns the delay after the given number of consecutive failures, counted from 1. */
     long exponential(int failures) {
-        // Doubles in a loop instead of shifting, so a large count cannot overflow.
-        long wait = min;
-        for (int i = 1; i < failures && wait < max; i++) {
-            wait *= 2;
-        }
-        return jittered(Math.min(wait, max));
+        return jittered(Backoffs.exponential(min, failures - 1, max));
     }
 
     /**
@@ -75,6 +71,6 @@ final class DialBackoff {
 
     /** Returns a random delay between half of {@code wait} and {@code wait}. */
     long jittered(long wait) {
-        return wait / 2 + random.nextLong(wait / 2 + 1);
+        return Backoffs.jittered(wait, random);
     }
 }

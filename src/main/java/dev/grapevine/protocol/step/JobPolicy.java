@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.step;
 
+import dev.grapevine.internal.Backoffs;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.CallEvent.Cause;
 import java.util.Collection;
@@ -118,6 +119,6 @@ public record JobPolicy(int maxAttempts, long minBackoff, long maxBackoff, long 
 
     /** Returns an exponential backoff, plus up to a quarter of jitter. */
     static long backoff(long min, long max, int doublings, RandomGenerator random) {
-        return (long) (Math.min((double) max, Math.scalb((double) min, doublings)) * (1 + random.nextDouble() / 4));
+        return (long) (Backoffs.exponential(min, doublings, max) * (1 + random.nextDouble() / 4));
     }
 }

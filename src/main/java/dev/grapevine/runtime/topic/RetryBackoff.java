@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.topic;
 
+import dev.grapevine.internal.Backoffs;
 import java.util.SplittableRandom;
 
 /** Exponential backoff for redeliveries, with jitter so that members do not retry in lockstep. */
@@ -23,8 +24,7 @@ final class RetryBackoff {
 
     /** Returns the delay after the given number of attempts, which is at least 1. */
     long after(int attempts) {
-        boolean grows = attempts < Long.SIZE && minDelay <= maxDelay >> attempts;
-        long upperBound = grows ? minDelay << attempts : maxDelay;
+        long upperBound = Backoffs.exponential(minDelay, attempts, maxDelay);
         return upperBound == minDelay ? minDelay : random.nextLong(minDelay, upperBound + 1);
     }
 }

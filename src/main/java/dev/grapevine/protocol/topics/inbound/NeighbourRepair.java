@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.topics.inbound;
 
+import dev.grapevine.internal.Backoffs;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.RejectReason;
@@ -161,8 +162,8 @@ final class NeighbourRepair {
             round.waitedTo(stream.knownLast());
             giveUp(stream, now, out);
         } else {
-            long pause = pacer.failoverNanos() << Math.min(round.rounds() - 1, 10);
-            round.pause(now + Math.min(pause, Limits.MAX_BACKOFF_NANOS));
+            int doublings = Math.min(round.rounds() - 1, 10);
+            round.pause(now + Backoffs.exponential(pacer.failoverNanos(), doublings, Limits.MAX_BACKOFF_NANOS));
             stream.requests().rescheduleAll(round.pausedUntil());
         }
     }
