@@ -1,4 +1,4 @@
-/** Internal: small helpers without state or dependencies, for use in every layer. */
+/** Internal: small helpers without dependencies, for use in every layer. */
 @NullMarked
 package dev.grapevine.internal;
 

@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.conduct;
 
 import dev.grapevine.internal.BoundedMaps;
+import dev.grapevine.internal.TokenBucket;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.DisseminationFrame;

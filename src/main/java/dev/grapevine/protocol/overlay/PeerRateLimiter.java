@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.overlay;
 
+import dev.grapevine.internal.TokenBucket;
 import dev.grapevine.membership.Origin;
 import java.util.TreeMap;
 
@@ -18,34 +19,19 @@ final class PeerRateLimiter {
     /** The burst per peer. A frame beyond the rate is rejected as {@code TOO_MANY_REQUESTS}. */
     private static final int CAPACITY = 64;
 
-    private static final long NANOS_PER_TOKEN = 125_000_000L;
+    private static final int PER_SECOND = 8;
+    private static final long NANOS_PER_TOKEN = 1_000_000_000L / PER_SECOND;
 
-    private static final class Account {
-        int left = CAPACITY;
-        long since;
-    }
-
-    private final TreeMap<Origin, Account> accounts = new TreeMap<>();
+    private final TreeMap<Origin, TokenBucket> buckets = new TreeMap<>();
 
     /** Takes {@code cost} tokens from the peer's bucket. Returns false if there are too few. */
     boolean take(Origin peer, int cost, long now) {
-        Account account = accounts.computeIfAbsent(peer, added -> {
-            Account fresh = new Account();
-            fresh.since = now;
-            return fresh;
-        });
-        long earned = (now - account.since) / NANOS_PER_TOKEN;
-        account.since += earned * NANOS_PER_TOKEN;
-        account.left = (int) Math.min(CAPACITY, account.left + earned);
-        if (account.left < cost) {
-            return false;
-        }
-        account.left -= cost;
-        return true;
+        return buckets.computeIfAbsent(peer, added -> new TokenBucket(CAPACITY, PER_SECOND, NANOS_PER_TOKEN, now))
+                .tryTake(cost, now);
     }
 
     /** Removes the bucket of a lost link. Reconnecting refills it, but costs the peer more than it gains. */
     void forget(Origin peer) {
-        accounts.remove(peer);
+        buckets.remove(peer);
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.peer;
 
+import dev.grapevine.internal.TokenBucket;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,24 +9,24 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RepairThrottle {
 
-    private static final long SECOND_NANOS = 1_000_000_000L;
-
     private final ClusterView cluster;
-    private final long costNanos;
-    private @Nullable Long paidAt;
+    private final int perSecond;
+    private @Nullable TokenBucket bucket;
 
     public RepairThrottle(ClusterView cluster, int perSecond) {
         this.cluster = cluster;
-        this.costNanos = SECOND_NANOS / perSecond;
+        this.perSecond = perSecond;
     }
 
     /** Returns 0 and charges for a repair if it may start now, or else the nanoseconds until one may. */
     public long acquire(long now) {
-        long debt = paidAt == null ? 0 : Math.max(0, paidAt - now);
-        if (debt > SECOND_NANOS) {
-            return debt - SECOND_NANOS;
+        if (bucket == null) {
+            bucket = new TokenBucket(perSecond, perSecond, now);
         }
-        paidAt = now + debt + (costNanos << cluster.overload());
-        return 0;
+        long wait = bucket.nanosInDebt(now);
+        if (wait == 0) {
+            bucket.take(1L << cluster.overload(), now);
+        }
+        return wait;
     }
 }
