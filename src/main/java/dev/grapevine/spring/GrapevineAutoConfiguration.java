@@ -105,7 +105,8 @@ public class GrapevineAutoConfiguration {
                         traces,
                         customizers.orderedStream().toList()),
                 traces,
-                new LeaseConfigurer(environment));
+                new LeaseConfigurer(
+                        properties.leases().gracePeriod(), properties.leases().releaseDelay()));
     }
 
     @Bean

@@ -1,6 +1,5 @@
 package dev.grapevine.spring;
 
-import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
@@ -14,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
-import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.util.unit.DataSize;
@@ -49,7 +47,17 @@ import org.springframework.util.unit.DataSize;
  * @param expectedMembers Intended cluster size, from which a majority is computed. Unknown by default.
  * @param drainTimeout Maximum time that shutdown waits for running responders and workers, this instance's requests
  *     and send calls, topic subscribers, and work under leases, including scheduled runs. If unset, it follows grapevine.shutdown-timeout.
+ * @param shutdownTimeout Deadline of Grapevine's part of a shutdown; at least 1s. If unset, it grows to hold a
+ *     configured drain, hand-over or leave timeout.
+ * @param maxPeers Maximum number of other members to which this instance keeps a link each. In a larger cluster it
+ *     switches to partial-view mode. Must be at least 1.
  * @param storage Storage of the replicated state on disk.
+ * @param state Limits of all replicated state.
+ * @param rateLimits Memory of the rate limits.
+ * @param jobs Settings of all work queues.
+ * @param workers Settings of the annotated workers.
+ * @param leases Settings of locks, leaders and scheduled tasks.
+ * @param tracing Settings of distributed tracing.
  */
 @ConfigurationProperties("grapevine")
 public record GrapevineProperties(
@@ -67,165 +75,16 @@ public record GrapevineProperties(
         @DefaultValue Maps maps,
         @DefaultValue Gossip gossip,
         @Nullable Integer expectedMembers,
-        @DefaultValue("20s") Duration drainTimeout,
-        @DefaultValue Storage storage) {
-
-    /** Binds all properties. */
-    @ConstructorBinding
-    public GrapevineProperties {}
-
-    /**
-     * Creates properties without storage.
-     *
-     * @param enabled see {@link #enabled()}
-     * @param cluster see {@link #cluster()}
-     * @param name see {@link #name()}
-     * @param bind see {@link #bind()}
-     * @param advertise see {@link #advertise()}
-     * @param seeds see {@link #seeds()}
-     * @param zone see {@link #zone()}
-     * @param metadata see {@link #metadata()}
-     * @param membership see {@link #membership()}
-     * @param links see {@link #links()}
-     * @param topics see {@link #topics()}
-     * @param maps see {@link #maps()}
-     * @param gossip see {@link #gossip()}
-     * @param expectedMembers see {@link #expectedMembers()}
-     * @param drainTimeout see {@link #drainTimeout()}
-     */
-    public GrapevineProperties(
-            boolean enabled,
-            @Nullable String cluster,
-            @Nullable String name,
-            String bind,
-            @Nullable String advertise,
-            List<String> seeds,
-            String zone,
-            Map<String, String> metadata,
-            Membership membership,
-            Links links,
-            Topics topics,
-            Maps maps,
-            Gossip gossip,
-            @Nullable Integer expectedMembers,
-            Duration drainTimeout) {
-        this(
-                enabled,
-                cluster,
-                name,
-                bind,
-                advertise,
-                seeds,
-                zone,
-                metadata,
-                membership,
-                links,
-                topics,
-                maps,
-                gossip,
-                expectedMembers,
-                drainTimeout,
-                new Storage(null, null));
-    }
-
-    /**
-     * Creates properties with the default drain timeout.
-     *
-     * @param enabled see {@link #enabled()}
-     * @param cluster see {@link #cluster()}
-     * @param name see {@link #name()}
-     * @param bind see {@link #bind()}
-     * @param advertise see {@link #advertise()}
-     * @param seeds see {@link #seeds()}
-     * @param zone see {@link #zone()}
-     * @param metadata see {@link #metadata()}
-     * @param membership see {@link #membership()}
-     * @param links see {@link #links()}
-     * @param topics see {@link #topics()}
-     * @param maps see {@link #maps()}
-     * @param gossip see {@link #gossip()}
-     * @param expectedMembers see {@link #expectedMembers()}
-     */
-    public GrapevineProperties(
-            boolean enabled,
-            @Nullable String cluster,
-            @Nullable String name,
-            String bind,
-            @Nullable String advertise,
-            List<String> seeds,
-            String zone,
-            Map<String, String> metadata,
-            Membership membership,
-            Links links,
-            Topics topics,
-            Maps maps,
-            Gossip gossip,
-            @Nullable Integer expectedMembers) {
-        this(
-                enabled,
-                cluster,
-                name,
-                bind,
-                advertise,
-                seeds,
-                zone,
-                metadata,
-                membership,
-                links,
-                topics,
-                maps,
-                gossip,
-                expectedMembers,
-                GrapevineBuilder.DEFAULT_DRAIN_TIMEOUT);
-    }
-
-    /**
-     * Creates properties without an expected cluster size.
-     *
-     * @param enabled see {@link #enabled()}
-     * @param cluster see {@link #cluster()}
-     * @param name see {@link #name()}
-     * @param bind see {@link #bind()}
-     * @param advertise see {@link #advertise()}
-     * @param seeds see {@link #seeds()}
-     * @param zone see {@link #zone()}
-     * @param metadata see {@link #metadata()}
-     * @param membership see {@link #membership()}
-     * @param links see {@link #links()}
-     * @param topics see {@link #topics()}
-     * @param maps see {@link #maps()}
-     * @param gossip see {@link #gossip()}
-     */
-    public GrapevineProperties(
-            boolean enabled,
-            @Nullable String cluster,
-            @Nullable String name,
-            String bind,
-            @Nullable String advertise,
-            List<String> seeds,
-            String zone,
-            Map<String, String> metadata,
-            Membership membership,
-            Links links,
-            Topics topics,
-            Maps maps,
-            Gossip gossip) {
-        this(
-                enabled,
-                cluster,
-                name,
-                bind,
-                advertise,
-                seeds,
-                zone,
-                metadata,
-                membership,
-                links,
-                topics,
-                maps,
-                gossip,
-                null);
-    }
+        @Nullable Duration drainTimeout,
+        @Nullable Duration shutdownTimeout,
+        @DefaultValue("256") Integer maxPeers,
+        @DefaultValue Storage storage,
+        @DefaultValue State state,
+        @DefaultValue RateLimits rateLimits,
+        @DefaultValue Jobs jobs,
+        @DefaultValue Workers workers,
+        @DefaultValue Leases leases,
+        @DefaultValue Tracing tracing) {
 
     private static final String MEMBERSHIP = "grapevine.membership.";
     private static final Duration SHORTEST_PROBE_INTERVAL =
@@ -359,20 +218,6 @@ public record GrapevineProperties(
             @DefaultValue("16MB") DataSize retained,
             @Nullable DataSize backlog) {
 
-        /** Binds all properties. */
-        @ConstructorBinding
-        public Topics {}
-
-        /**
-         * Creates limits with the default backlog budget.
-         *
-         * @param maxPayload see {@link #maxPayload()}
-         * @param retained see {@link #retained()}
-         */
-        public Topics(DataSize maxPayload, DataSize retained) {
-            this(maxPayload, retained, null);
-        }
-
         /** A frame must be able to hold two of the largest unchunked messages. */
         DisseminationSettings toSettings(int maxBytes) {
             int max = maxBytes < DisseminationFrame.MAX_CHUNK_BYTES
@@ -406,42 +251,6 @@ public record GrapevineProperties(
             @DefaultValue("10s") Duration handOverTimeout,
             @DefaultValue("5s") Duration readyGracePeriod,
             @DefaultValue("false") boolean readyWhenRefused) {
-
-        /** Binds all properties. */
-        @ConstructorBinding
-        public Maps {}
-
-        /**
-         * Creates limits with the default grace period and handling of refusals.
-         *
-         * @param maxEntry see {@link #maxEntry()}
-         * @param maxMaps see {@link #maxMaps()}
-         * @param readyTimeout see {@link #readyTimeout()}
-         * @param handOverTimeout see {@link #handOverTimeout()}
-         */
-        public Maps(DataSize maxEntry, int maxMaps, Duration readyTimeout, Duration handOverTimeout) {
-            this(
-                    maxEntry,
-                    maxMaps,
-                    readyTimeout,
-                    handOverTimeout,
-                    AntiEntropySettings.defaults().readyGracePeriod(),
-                    AntiEntropySettings.defaults().readyWhenRefused());
-        }
-
-        /**
-         * Creates limits with the default timeouts.
-         *
-         * @param maxEntry see {@link #maxEntry()}
-         * @param maxMaps see {@link #maxMaps()}
-         */
-        public Maps(DataSize maxEntry, int maxMaps) {
-            this(
-                    maxEntry,
-                    maxMaps,
-                    AntiEntropySettings.defaults().readyTimeout(),
-                    AntiEntropySettings.defaults().handOverTimeout());
-        }
 
         AntiEntropySettings toSettings(int maxBytes) {
             PropertyValidator.atLeast("grapevine.maps.max-maps", maxMaps, 1);
@@ -495,10 +304,65 @@ public record GrapevineProperties(
      */
     public record Storage(@Nullable String path, @Nullable String sync) {}
 
+    /**
+     * Limits of all replicated state.
+     *
+     * @param budget Heap budget of all replicated stores and enqueued jobs, beyond which local writes that grow them
+     *     are refused. Must be at least 1MB. Defaults to three quarters of the maximum heap.
+     */
+    public record State(@Nullable DataSize budget) {}
+
+    /**
+     * Memory of the rate limits.
+     *
+     * @param memory Heap that the buckets of all rate limits, including Bucket4j's, may take on this instance. Must be
+     *     at least 1MB.
+     */
+    public record RateLimits(@DefaultValue("32MB") DataSize memory) {}
+
+    /**
+     * Settings of all work queues.
+     *
+     * @param lastCopyTimeout Maximum time that a job which may have ended its worker waits for a second instance,
+     *     instead of starting on one that holds the last copy of the data. 0 turns the wait off.
+     */
+    public record Jobs(@DefaultValue("12m") Duration lastCopyTimeout) {}
+
+    /**
+     * Settings of the annotated workers.
+     *
+     * @param enabled Whether this instance runs its GrapevineWorker methods. It can enqueue jobs in either case.
+     */
+    public record Workers(@DefaultValue("true") Boolean enabled) {}
+
+    /**
+     * Settings of locks, leaders and scheduled tasks.
+     *
+     * @param rule Which instances must confirm a lease: 'majority' or 'all'. By default a majority if the expected
+     *     members are set.
+     * @param gracePeriod How long cancelled work keeps its lease, and how long a protected branch may outlast its work.
+     *     By default 5s, or half the lease time if that is shorter.
+     * @param releaseDelay How long every lease is kept after its work has ended, which covers cancelled branches
+     *     without Lease.protect.
+     */
+    public record Leases(
+            @Nullable String rule,
+            @Nullable Duration gracePeriod,
+            @DefaultValue("0s") Duration releaseDelay) {}
+
+    /**
+     * Settings of distributed tracing.
+     *
+     * @param enabled Whether to trace messages, events, requests and jobs if the application has a tracer.
+     */
+    public record Tracing(@DefaultValue("true") Boolean enabled) {}
+
     NodeSettings toSettings() {
         int maxBytes = links.toLimits().maxFrameBytes() / 2;
         return NodeSettings.defaults()
                 .withMembership(defaults -> membership.toSettings())
+                .withOverlay(
+                        overlay -> overlay.withMaxPeers(PropertyValidator.atLeast("grapevine.max-peers", maxPeers, 1)))
                 .withDissemination(defaults -> topics.toSettings(maxBytes))
                 .withAntiEntropy(defaults -> maps.toSettings(maxBytes))
                 .withTuning(defaults -> gossip.toSettings());

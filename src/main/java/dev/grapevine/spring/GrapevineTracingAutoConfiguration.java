@@ -2,7 +2,7 @@ package dev.grapevine.spring;
 
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.spring.support.OnEnabled;
-import dev.grapevine.spring.support.UnquotingBindHandler;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.ApplicationContext;
@@ -20,14 +20,12 @@ import org.springframework.util.ClassUtils;
 @Conditional(OnEnabled.class)
 public class GrapevineTracingAutoConfiguration {
 
-    private static final String ENABLED = "grapevine.tracing.enabled";
-
     /** The bean exists without a tracer too, so that an application which injects it starts either way. */
     @Bean
     @ConditionalOnMissingBean
-    GrapevineTracing grapevineTracing(ApplicationContext context) {
-        boolean isWanted = UnquotingBindHandler.bind(context.getEnvironment(), ENABLED, Boolean.class)
-                        .orElseGet(() -> true)
+    GrapevineTracing grapevineTracing(ObjectProvider<GrapevineProperties> provider, ApplicationContext context) {
+        GrapevineProperties properties = provider.getIfAvailable();
+        boolean isWanted = (properties == null || properties.tracing().enabled())
                 && ClassUtils.isPresent("io.micrometer.tracing.Tracer", context.getClassLoader());
         return isWanted ? DeferredTracing.of(context) : GrapevineTracing.NONE;
     }

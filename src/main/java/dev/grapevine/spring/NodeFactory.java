@@ -6,29 +6,20 @@ import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.spring.support.PropertyText;
-import dev.grapevine.spring.support.UnquotingBindHandler;
 import dev.grapevine.tls.Tls;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.core.env.Environment;
-import org.springframework.util.unit.DataSize;
 
 /** Builds a node from properties. Invalid values are reported by property name before anything starts. */
 final class NodeFactory {
 
     private static final String SEEDS = "grapevine.seeds";
-
-    /** These properties are bound here, because {@link GrapevineProperties} is a public record and cannot grow. */
-    private static final String STATE_BUDGET = "grapevine.state.budget";
-
-    private static final String LIMIT_MEMORY = "grapevine.rate-limits.memory";
-    private static final String SHUTDOWN_TIMEOUT = "grapevine.shutdown-timeout";
-    private static final String LAST_COPY_TIMEOUT = "grapevine.jobs.last-copy-timeout";
-    private static final String MAX_PEERS = "grapevine.max-peers";
 
     private final GrapevineProperties properties;
     private final Environment environment;
@@ -58,33 +49,11 @@ final class NodeFactory {
         UnknownPropertyDetector.check(environment);
         GrapevineBuilder builder =
                 Grapevine.builder(cluster()).observer(observer).tracing(tracing);
-        PropertyValidator.valid(
-                "grapevine.metadata", properties.metadata(), () -> builder.metadata(properties.metadata()));
+        apply("metadata", properties.metadata(), builder::metadata);
         builder.links(properties.links().toLimits())
                 .settings(properties.toSettings())
                 .tls(tls);
-        UnquotingBindHandler.bind(environment, "grapevine.drain-timeout", Duration.class)
-                .map(timeout -> PropertyValidator.atLeast("grapevine.drain-timeout", timeout, Duration.ZERO))
-                .ifBound(builder::drainTimeout);
-        UnquotingBindHandler.bind(environment, SHUTDOWN_TIMEOUT, Duration.class)
-                .ifBound(timeout ->
-                        PropertyValidator.valid(SHUTDOWN_TIMEOUT, timeout, () -> builder.shutdownTimeout(timeout)));
-        UnquotingBindHandler.bind(environment, LAST_COPY_TIMEOUT, Duration.class)
-                .map(timeout -> PropertyValidator.atLeast(LAST_COPY_TIMEOUT, timeout, Duration.ZERO))
-                .ifBound(builder::lastCopyTimeout);
-        DataSize backlog = properties.topics().backlog();
-        if (backlog != null) {
-            PropertyValidator.valid("grapevine.topics.backlog", backlog, () -> builder.backlogBytes(backlog.toBytes()));
-        }
-        UnquotingBindHandler.bind(environment, STATE_BUDGET, DataSize.class)
-                .ifBound(budget ->
-                        PropertyValidator.valid(STATE_BUDGET, budget, () -> builder.stateBudget(budget.toBytes())));
-        UnquotingBindHandler.bind(environment, LIMIT_MEMORY, DataSize.class)
-                .ifBound(size ->
-                        PropertyValidator.valid(LIMIT_MEMORY, size, () -> builder.rateLimitMemory(size.toBytes())));
-        UnquotingBindHandler.bind(environment, MAX_PEERS, Integer.class)
-                .map(peers -> PropertyValidator.atLeast(MAX_PEERS, peers, 1))
-                .ifBound(peers -> builder.settings(node -> node.withOverlay(overlay -> overlay.withMaxPeers(peers))));
+        limit(builder);
         StorageConfigurer.configure(builder, properties.storage());
         describe(builder);
         seek(builder, PropertyText.list(seeds), seedProvider);
@@ -92,29 +61,43 @@ final class NodeFactory {
         return builder.build();
     }
 
+    private void limit(GrapevineBuilder builder) {
+        apply(
+                "drain-timeout",
+                properties.drainTimeout(),
+                timeout -> builder.drainTimeout(
+                        PropertyValidator.atLeast("grapevine.drain-timeout", timeout, Duration.ZERO)));
+        apply("shutdown-timeout", properties.shutdownTimeout(), builder::shutdownTimeout);
+        builder.lastCopyTimeout(PropertyValidator.atLeast(
+                "grapevine.jobs.last-copy-timeout", properties.jobs().lastCopyTimeout(), Duration.ZERO));
+        apply("topics.backlog", properties.topics().backlog(), size -> builder.backlogBytes(size.toBytes()));
+        apply("state.budget", properties.state().budget(), size -> builder.stateBudget(size.toBytes()));
+        apply("rate-limits.memory", properties.rateLimits().memory(), size -> builder.rateLimitMemory(size.toBytes()));
+    }
+
     private void describe(GrapevineBuilder builder) {
-        String bind = properties.bind();
-        PropertyValidator.valid("grapevine.bind", bind, () -> {
+        apply("bind", properties.bind(), bind -> {
             AddressValidator.check(bind, "0.0.0.0");
             builder.bind(bind);
         });
-        String advertise = properties.advertise();
-        if (advertise != null && !advertise.isEmpty()) {
-            PropertyValidator.valid("grapevine.advertise", advertise, () -> {
-                AddressValidator.check(advertise, "host");
-                builder.advertise(advertise);
-            });
+        apply("advertise", emptyToNull(properties.advertise()), advertise -> {
+            AddressValidator.check(advertise, "host");
+            builder.advertise(advertise);
+        });
+        apply("name", emptyToNull(properties.name()), builder::name);
+        apply("zone", properties.zone(), builder::zone);
+        apply("expected-members", properties.expectedMembers(), builder::expectedMembers);
+    }
+
+    /** Passes a property to the builder if it is set, and reports a refusal under its name. */
+    private static <T> void apply(String property, @Nullable T value, Consumer<T> setter) {
+        if (value != null) {
+            PropertyValidator.valid("grapevine." + property, value, () -> setter.accept(value));
         }
-        String name = properties.name();
-        if (name != null && !name.isEmpty()) {
-            PropertyValidator.valid("grapevine.name", name, () -> builder.name(name));
-        }
-        String zone = properties.zone();
-        PropertyValidator.valid("grapevine.zone", zone, () -> builder.zone(zone));
-        @Nullable Integer expected = properties.expectedMembers();
-        if (expected != null) {
-            PropertyValidator.valid("grapevine.expected-members", expected, () -> builder.expectedMembers(expected));
-        }
+    }
+
+    private static @Nullable String emptyToNull(@Nullable String text) {
+        return "".equals(text) ? null : text;
     }
 
     private void seek(GrapevineBuilder builder, List<String> seeds, @Nullable SeedProvider own) {
@@ -135,7 +118,8 @@ final class NodeFactory {
         }
         AddressValidator.checkSeeds(hosts);
         PropertyValidator.valid(SEEDS, seeds.size() + " seeds", () -> builder.seeds(hosts));
-        @Nullable SeedProvider provider = services.isEmpty() ? own : new ServiceSeeds(registry(services), services, own);
+        @Nullable
+        SeedProvider provider = services.isEmpty() ? own : new ServiceSeeds(registry(services), services, own);
         if (provider != null) {
             builder.seedProvider(provider);
         }

@@ -13,7 +13,7 @@ import org.springframework.core.env.Environment;
 /** Applies the {@code grapevine.storage.*} properties to a builder. */
 final class StorageConfigurer {
 
-    /** Bound here, because {@link GrapevineProperties} is a public record and cannot grow. */
+    /** The condition of an endpoint that also serves a context without {@link GrapevineProperties}. */
     static final String BACKUP_PATH = "grapevine.backup.path";
 
     private static final String PATH = "grapevine.storage.path";

@@ -308,6 +308,25 @@ class AllPropertiesTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"rate-limits.memory, 7MB", "jobs.last-copy-timeout, 7s", "leases.release-delay, 7s"})
+    void aVariableWithUnderscoresForDashesReachesItsGroup(String property, String value) {
+        String name = "grapevine." + property;
+
+        assertThat(bind(variables(Map.of(variable(name), value)), GrapevineProperties.class))
+                .isEqualTo(bind(file(Map.of(name, value)), GrapevineProperties.class));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"max-peers", "shutdown-timeout", "rate-limits.memory", "workers.enabled", "tracing.enabled"})
+    void anEmptyValueLeavesAPropertyUnset(String name) {
+        for (String empty : List.of("", "''")) {
+            assertThat(bind(file(Map.of("grapevine.zone", "a", "grapevine." + name, empty)), GrapevineProperties.class))
+                    .isEqualTo(bind(file(Map.of("grapevine.zone", "a")), GrapevineProperties.class));
+        }
+    }
+
     @Test
     void quotesDoNotHideAnInvalidValue() {
         assertThatThrownBy(() -> bind(file(Map.of("grapevine.drain-timeout", "'soon'")), GrapevineProperties.class))

@@ -2,6 +2,8 @@ package dev.grapevine.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.GrapevineBuilder;
+import dev.grapevine.runtime.node.ShutdownTimeouts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -54,13 +56,14 @@ class ConfigurationMetadataTest {
 
     @Test
     void theDefaultOfTheBoundAddressIsShown() throws IOException {
-        for (JsonNode property : metadata().get("properties")) {
-            if (property.get("name").asString().equals("grapevine.bind")) {
-                assertThat(property.get("defaultValue").asString()).isEqualTo("0.0.0.0:7946");
-                return;
-            }
-        }
-        throw new AssertionError("grapevine.bind is not described");
+        assertThat(defaultOf("grapevine.bind")).isEqualTo("0.0.0.0:7946");
+    }
+
+    @Test
+    void theTimeoutsThatFollowEachOtherShowTheDefaultsOfTheLibrary() throws IOException {
+        assertThat(defaultOf("grapevine.drain-timeout"))
+                .isEqualTo(GrapevineBuilder.DEFAULT_DRAIN_TIMEOUT.toSeconds() + "s");
+        assertThat(defaultOf("grapevine.shutdown-timeout")).isEqualTo(ShutdownTimeouts.DEFAULT.toSeconds() + "s");
     }
 
     @Test
@@ -68,6 +71,15 @@ class ConfigurationMetadataTest {
         JsonNode hint = metadata().at("/hints/0");
         assertThat(hint.get("name").asString()).isEqualTo("grapevine.storage.sync");
         assertThat(hint.findValuesAsString("value")).containsExactly("every-second", "always", "never");
+    }
+
+    private static String defaultOf(String name) throws IOException {
+        for (JsonNode property : metadata().get("properties")) {
+            if (property.get("name").asString().equals(name)) {
+                return property.get("defaultValue").asString();
+            }
+        }
+        throw new AssertionError(name + " is not described");
     }
 
     private static JsonNode metadata() throws IOException {

@@ -137,7 +137,9 @@ class GrapevineAutoConfigurationTest {
             GrapevineProperties properties = context.getBean(GrapevineProperties.class);
             assertThat(properties.toSettings()).isEqualTo(NodeSettings.defaults());
             assertThat(properties.links().toLimits()).isEqualTo(LinkLimits.defaults());
-            assertThat(properties.drainTimeout()).isEqualTo(GrapevineBuilder.DEFAULT_DRAIN_TIMEOUT);
+            assertThat(properties.drainTimeout()).as("left to the builder").isNull();
+            assertThat(properties.shutdownTimeout()).as("left to the builder").isNull();
+            assertThat(properties.jobs().lastCopyTimeout()).isEqualTo(GrapevineBuilder.DEFAULT_LAST_COPY_TIMEOUT);
             assertThat(properties.seeds()).isEmpty();
         });
     }

@@ -16,11 +16,11 @@ import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.PropertyText;
 import dev.grapevine.spring.support.ScheduledTasks;
-import dev.grapevine.spring.support.UnquotingBindHandler;
 import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -36,7 +36,6 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.core.env.Environment;
 import reactor.core.publisher.Mono;
 
 /**
@@ -50,8 +49,6 @@ import reactor.core.publisher.Mono;
 @ConditionalOnBean({Grapevine.class, GrapevineProperties.class})
 @Import(ManagedNode.class)
 public class GrapevineHandlersAutoConfiguration {
-
-    private static final String LEASE_RULE = "grapevine.leases.rule";
 
     /** Lazy, so that an application without leases neither opens nor logs them. Null for a mocked node. */
     @Bean
@@ -67,10 +64,11 @@ public class GrapevineHandlersAutoConfiguration {
             return null;
         }
         Grapevine grapevine = node.grapevine();
-        String rule = PropertyText.text(context.getEnvironment().getProperty(LEASE_RULE))
-                .toLowerCase(Locale.ROOT);
+        GrapevineProperties.Leases settings = properties.leases();
+        String rule = PropertyText.text(settings.rule()).toLowerCase(Locale.ROOT);
         if (!rule.matches("majority|all|")) {
-            throw new InvalidConfigurationPropertyValueException(LEASE_RULE, rule, "It must be majority or all");
+            throw new InvalidConfigurationPropertyValueException(
+                    "grapevine.leases.rule", rule, "It must be majority or all");
         }
         List<String> seeds = PropertyText.list(
                 connection.getIfAvailable(() -> properties::seeds).getSeeds());
@@ -87,7 +85,8 @@ public class GrapevineHandlersAutoConfiguration {
             context.addApplicationListener(detector);
             detector.watch();
         }
-        return new LeaseConfigurer(context.getEnvironment()).apply(leases); // also for the application's own node
+        // Also for the application's own node.
+        return new LeaseConfigurer(settings.gracePeriod(), settings.releaseDelay()).apply(leases);
     }
 
     @Bean
@@ -118,17 +117,15 @@ public class GrapevineHandlersAutoConfiguration {
         return new HandlerLifecycle(
                 context,
                 node,
-                new HandlerScanner(context, node.grapevine(), json.getIfAvailable()),
+                new HandlerScanner(context, node.grapevine(), properties, json.getIfAvailable()),
                 tasks,
                 waiter.getIfAvailable(() -> step -> step.blockOptional()),
-                drainTimeout(properties, context.getEnvironment()));
+                drainTimeout(properties));
     }
 
-    private static Duration drainTimeout(GrapevineProperties properties, Environment environment) {
-        return UnquotingBindHandler.bind(environment, "grapevine.drain-timeout", Duration.class)
-                .orElseGet(() -> UnquotingBindHandler.bind(environment, "grapevine.shutdown-timeout", Duration.class)
-                        .map(ShutdownTimeouts::defaultDrain)
-                        .orElse(properties.drainTimeout()));
+    private static Duration drainTimeout(GrapevineProperties properties) {
+        Duration shutdown = Objects.requireNonNullElse(properties.shutdownTimeout(), ShutdownTimeouts.DEFAULT);
+        return Objects.requireNonNullElse(properties.drainTimeout(), ShutdownTimeouts.defaultDrain(shutdown));
     }
 
     /** Starts before the node joins, since a member may give up jobs as soon as it is ready. */

@@ -6,9 +6,9 @@ import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Serving;
 import dev.grapevine.spring.GrapevineJson;
+import dev.grapevine.spring.GrapevineProperties;
 import dev.grapevine.spring.support.PropertyText;
 import dev.grapevine.spring.support.ScheduledTask;
-import dev.grapevine.spring.support.UnquotingBindHandler;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -41,16 +41,19 @@ final class HandlerScanner {
 
     private static final Logger LOG = LoggerFactory.getLogger(HandlerScanner.class);
 
-    /** The property that turns the annotated workers off. */
-    private static final String WORKERS_ENABLED = "grapevine.workers.enabled";
-
     private final ConfigurableApplicationContext context;
     private final Grapevine grapevine;
+    private final GrapevineProperties properties;
     private final @Nullable GrapevineJson json;
 
-    HandlerScanner(ConfigurableApplicationContext context, Grapevine grapevine, @Nullable GrapevineJson json) {
+    HandlerScanner(
+            ConfigurableApplicationContext context,
+            Grapevine grapevine,
+            GrapevineProperties properties,
+            @Nullable GrapevineJson json) {
         this.context = context;
         this.grapevine = grapevine;
+        this.properties = properties;
         this.json = json;
     }
 
@@ -58,7 +61,8 @@ final class HandlerScanner {
     Found scan() {
         List<DeadJobListener> listeners = new ArrayList<>();
         List<ScheduledTask> tasks = new ArrayList<>();
-        ScheduleScanner schedules = new ScheduleScanner(context);
+        ScheduleScanner schedules =
+                new ScheduleScanner(context, properties.tracing().enabled());
         Map<String, Handler> handlers = new LinkedHashMap<>();
         for (String bean : context.getBeanNamesForType(Object.class)) {
             for (HandlerMethod method : methods(bean)) {
@@ -80,8 +84,7 @@ final class HandlerScanner {
                 }
             }
         }
-        if (!UnquotingBindHandler.bind(context.getEnvironment(), WORKERS_ENABLED, Boolean.class)
-                .orElseGet(() -> true)) {
+        if (!properties.workers().enabled()) {
             handlers.values().removeIf(handler -> handler.method().isWorker());
         }
         return new Found(List.copyOf(handlers.values()), listeners, tasks);

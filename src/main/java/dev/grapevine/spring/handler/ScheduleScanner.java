@@ -6,7 +6,6 @@ import dev.grapevine.lease.Schedule;
 import dev.grapevine.lease.TaskOptions;
 import dev.grapevine.spring.support.PropertyText;
 import dev.grapevine.spring.support.ScheduledTask;
-import dev.grapevine.spring.support.UnquotingBindHandler;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.DateTimeException;
@@ -33,10 +32,12 @@ final class ScheduleScanner {
     private static final String OBSERVATION_KEY = "micrometer.observation";
 
     private final ConfigurableApplicationContext context;
+    private final boolean isTraced;
     private final Map<String, HandlerMethod> names = new HashMap<>();
 
-    ScheduleScanner(ConfigurableApplicationContext context) {
+    ScheduleScanner(ConfigurableApplicationContext context, boolean isTraced) {
         this.context = context;
+        this.isTraced = isTraced;
     }
 
     /** Returns the task, or empty if it is turned off or the node is a mock. */
@@ -108,12 +109,9 @@ final class ScheduleScanner {
     /** Gives each run an observation, and so a trace, as {@code @Scheduled} does. */
     private BiFunction<Lease, Instant, Publisher<?>> observed(
             String name, BiFunction<Lease, Instant, Publisher<?>> invoker) {
-        boolean isEnabled = UnquotingBindHandler.bind(
-                        context.getEnvironment(), "grapevine.tracing.enabled", Boolean.class)
-                .orElseGet(() -> true);
         ObservationRegistry registry =
                 context.getBeanProvider(ObservationRegistry.class).getIfUnique();
-        if (!isEnabled || registry == null) {
+        if (!isTraced || registry == null) {
             return invoker;
         }
         return (lease, planned) -> Flux.using(

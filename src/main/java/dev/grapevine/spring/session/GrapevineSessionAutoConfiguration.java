@@ -9,7 +9,6 @@ import dev.grapevine.spring.GrapevineProperties;
 import dev.grapevine.spring.support.DaemonPools;
 import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.OnEnabled;
-import dev.grapevine.spring.support.UnquotingBindHandler;
 import jakarta.servlet.DispatcherType;
 import jakarta.servlet.Filter;
 import jakarta.servlet.http.HttpSessionListener;
@@ -36,7 +35,6 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.Ordered;
-import org.springframework.core.env.Environment;
 import org.springframework.session.IndexResolver;
 import org.springframework.session.MapSession;
 import org.springframework.session.Session;
@@ -85,19 +83,16 @@ class GrapevineSessionAutoConfiguration {
                 codec.getIfAvailable(
                         () -> new AttributeSerializer(properties.allowedClasses(), packages, context.getClassLoader())),
                 indexes.getIfUnique(() -> session -> Map.of()),
-                properties.maxSize() != null
-                        ? properties.maxSize().toBytes()
-                        : stateBudget(context.getEnvironment()) / 3,
+                properties.maxSize() != null ? properties.maxSize().toBytes() : stateBudget(cluster) / 3,
                 Objects.requireNonNullElse(properties.requireMajority(), !NetworkCheck.isLocal(cluster))
                         ? majority(node)
                         : 1,
                 () -> clock.now(TimeUnit.MILLISECONDS));
     }
 
-    private static long stateBudget(Environment environment) {
-        return UnquotingBindHandler.bind(environment, "grapevine.state.budget", DataSize.class)
-                .map(DataSize::toBytes)
-                .orElseGet(() -> Runtime.getRuntime().maxMemory() / 4 * 3);
+    private static long stateBudget(GrapevineProperties cluster) {
+        DataSize budget = cluster.state().budget();
+        return budget == null ? Runtime.getRuntime().maxMemory() / 4 * 3 : budget.toBytes();
     }
 
     private static int majority(ManagedNode node) {

@@ -7,13 +7,13 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
+import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.BindResult;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.PlaceholdersResolver;
 import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
-import org.springframework.boot.context.properties.bind.handler.IgnoreErrorsBindHandler;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.core.convert.ConversionFailedException;
@@ -35,7 +35,7 @@ public final class UnquotingBindHandler extends AbstractBindHandler {
         this.environment = environment;
     }
 
-    /** Binds a property that belongs to no {@code @ConfigurationProperties} bean. */
+    /** Binds a property for a condition, which runs before any {@code @ConfigurationProperties} bean exists. */
     public static <T> BindResult<T> bind(Environment environment, String name, Class<T> type) {
         return binder(environment, type).bind(name, type);
     }
@@ -67,14 +67,18 @@ public final class UnquotingBindHandler extends AbstractBindHandler {
     @Override
     public @Nullable Object onFailure(
             ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error) throws Exception {
-        Object value = isOurs && error instanceof ConversionFailedException
-                ? binder(environment, target.getType().toClass())
-                        .bind(name, target, new IgnoreErrorsBindHandler())
-                        .orElse(null)
-                : null;
-        return value == null
-                ? super.onFailure(name, target, context, error)
-                : super.onSuccess(name, target, context, value);
+        if (!isOurs || !(error instanceof ConversionFailedException)) {
+            return super.onFailure(name, target, context, error);
+        }
+        Object value;
+        try {
+            value = binder(environment, target.getType().toClass())
+                    .bind(name, target)
+                    .orElse(null);
+        } catch (BindException stillInvalid) {
+            return super.onFailure(name, target, context, error);
+        }
+        return value == null ? null : super.onSuccess(name, target, context, value); // empty quotes mean unset
     }
 
     private static @Nullable Object unquote(@Nullable Object value, Class<?> type) {
