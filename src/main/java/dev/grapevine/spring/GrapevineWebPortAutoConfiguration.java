@@ -51,32 +51,27 @@ public class GrapevineWebPortAutoConfiguration {
 
     /** Adds the metadata entry before other listeners run: the {@link RequestGate} needs it to serve their requests. */
     @Order(Ordered.HIGHEST_PRECEDENCE)
-    static final class PortListener implements ApplicationListener<WebServerInitializedEvent> {
-        private final ManagedNode node;
-
-        PortListener(ManagedNode node) {
-            this.node = node;
-        }
+    record PortListener(ManagedNode node) implements ApplicationListener<WebServerInitializedEvent> {
 
         @Override
         public void onApplicationEvent(WebServerInitializedEvent event) {
-            Grapevine grapevine = node.grapevine();
-            boolean own = !WebServerApplicationContext.hasServerNamespace(event.getApplicationContext(), "management");
-            // An update may have joined the node already.
-            if (own && !node.isMock() && !NOT_RUNNING.contains(grapevine.currentState())) {
-                announce(grapevine, event.getWebServer().getPort());
+            if (!WebServerApplicationContext.hasServerNamespace(event.getApplicationContext(), "management")) {
+                Mono<Void> announced = node.step(grapevine ->
+                                announce(grapevine, event.getWebServer().getPort()))
+                        .doOnError(failure ->
+                                LOG.warn("Failed to add the web server's port to the node's metadata", failure));
+                Waiter.awaitAtMost(announced.onErrorComplete(), Duration.ofSeconds(1));
             }
         }
     }
 
-    private static void announce(Grapevine grapevine, int port) {
-        Map<String, String> labels = new TreeMap<>(grapevine.self().metadata());
-        if (port > 0 && labels.putIfAbsent(HTTP_PORT, Integer.toString(port)) == null) {
-            Mono<Void> updated = grapevine
-                    .updateMetadata(labels)
-                    .doOnError(
-                            failure -> LOG.warn("Failed to add the web server's port to the node's metadata", failure));
-            Waiter.awaitAtMost(updated.onErrorComplete(), Duration.ofSeconds(1));
+    private static Mono<Void> announce(Grapevine grapevine, int port) {
+        // An update may have joined the node already.
+        if (port <= 0 || NOT_RUNNING.contains(grapevine.currentState())) {
+            return Mono.empty();
         }
+        Map<String, String> labels = new TreeMap<>(grapevine.self().metadata());
+        boolean isNew = labels.putIfAbsent(HTTP_PORT, Integer.toString(port)) == null;
+        return isNew ? grapevine.updateMetadata(labels) : Mono.empty();
     }
 }

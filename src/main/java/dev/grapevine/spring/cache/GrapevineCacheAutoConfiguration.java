@@ -93,11 +93,8 @@ public class GrapevineCacheAutoConfiguration {
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     @Order(Ordered.HIGHEST_PRECEDENCE + 1)
     ApplicationRunner grapevineCachesReadiness(ManagedNode node, SharedCaches caches) {
-        return arguments -> {
-            if (!node.isMock() && node.grapevine().initialSync().isReady()) {
-                caches.ready().block();
-            }
-        };
+        return arguments -> node.step(grapevine -> grapevine.initialSync().isReady() ? caches.ready() : Mono.empty())
+                .block();
     }
 
     /**

@@ -52,7 +52,8 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
          *
          * @return an action that calls the listeners, or null if the event's name is unknown
          */
-        @Nullable Runnable read(EventFrame event, Origin publisher);
+        @Nullable
+        Runnable read(EventFrame event, Origin publisher);
     }
 
     /** The reader of an application that uses no such events. The topic is then never opened. */
@@ -74,7 +75,6 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     private record Call(Thread thread, Acknowledgeable<?> item) {}
 
     private final Grapevine grapevine;
-    private final boolean isMock;
     private final String name;
     private final Scheduler threads;
     private final boolean echo;
@@ -109,11 +109,10 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
             GrapevineTracing tracing,
             SharedCaches caches) {
         this.grapevine = node.grapevine();
-        this.isMock = node.isMock();
         this.name = name;
         this.threads = threads;
         this.echo = echo;
-        this.reader = reader;
+        this.reader = node.isMock() ? UNUSED : reader;
         this.tracing = tracing;
         this.caches = caches;
         this.sender = new EventSender(counts, caches);
@@ -169,7 +168,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
 
     @Override
     public void start() {
-        if (reader == UNUSED || isMock) {
+        if (reader == UNUSED) {
             return;
         }
 

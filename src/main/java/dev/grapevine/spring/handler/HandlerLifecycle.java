@@ -64,20 +64,20 @@ final class HandlerLifecycle
         this.awaitsRunners = context.containsLocalBean("springApplicationArguments");
     }
 
-    /** Fails on an invalid method before the node has joined. */
+    /** Fails on an invalid method before the node has joined. With a mock, the methods are only validated. */
     @Override
     public void afterSingletonsInstantiated() {
         HandlerScanner.Found found = scanner.scan();
-        handlers = found.handlers();
-        listeners = found.listeners();
-        found.tasks().forEach(tasks::add);
+        if (!isMock) {
+            handlers = found.handlers();
+            listeners = found.listeners();
+            found.tasks().forEach(tasks::add);
+        }
     }
 
     /** Subscribes the listeners for dead letters. Their streams complete when the node stops. */
     void listen() {
-        if (!isMock) {
-            listening = listeners.stream().map(DeadJobListener::subscribe).toList();
-        }
+        listening = listeners.stream().map(DeadJobListener::subscribe).toList();
     }
 
     @Override
@@ -97,7 +97,7 @@ final class HandlerLifecycle
     }
 
     private void register() {
-        if (running && !isMock) {
+        if (running) {
             registerHandlers();
             tasks.start();
         }

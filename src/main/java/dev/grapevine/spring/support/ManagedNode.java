@@ -9,7 +9,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** A context's node, and whether it is a mock. A mock's publishers never complete, so nothing may wait for one. */
+/**
+ * A context's node. One that reports no {@link JoinState} when the context is wired is a mock, which nothing starts or
+ * waits for, since its publishers never complete. Lifecycle code goes through {@link #step}, and needs no check.
+ */
 public final class ManagedNode {
 
     private final Grapevine grapevine;
