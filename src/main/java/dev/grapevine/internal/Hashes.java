@@ -1,10 +1,12 @@
 package dev.grapevine.internal;
 
 import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 
 /**
- * SplitMix64 (Steele, Lea, Flood, 2014) and 64-bit FNV-1a. Neither is cryptographic. Their values are stored and
- * compared between members, so they must never change.
+ * SplitMix64 (Steele, Lea, Flood, 2014) and 64-bit FNV-1a, which are not cryptographic, and SHA-256. Their values are
+ * stored and compared between members, so they must never change.
  */
 public final class Hashes {
 
@@ -23,6 +25,14 @@ public final class Hashes {
         long mixed = (value ^ (value >>> 30)) * 0xbf58476d1ce4e5b9L;
         mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;
         return mixed ^ (mixed >>> 31);
+    }
+
+    public static MessageDigest sha256() {
+        try {
+            return MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("Every JDK has SHA-256", e);
+        }
     }
 
     public static long fnvStep(long hash, long next) {

@@ -1,10 +1,10 @@
 package dev.grapevine.protocol.frame;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.internal.Hashes;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -45,7 +45,7 @@ public record MetadataDigest(long version, Bytes hash) {
         if (metadata.isEmpty()) {
             return Bytes.EMPTY;
         }
-        MessageDigest sha = sha256();
+        MessageDigest sha = Hashes.sha256();
         new TreeMap<>(metadata).forEach((key, value) -> {
             add(sha, key);
             add(sha, value);
@@ -57,13 +57,5 @@ public record MetadataDigest(long version, Bytes hash) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         sha.update(ByteBuffer.allocate(Integer.BYTES).putInt(0, bytes.length));
         sha.update(bytes);
-    }
-
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("SHA-256 is unavailable, although every Java platform must provide it", e);
-        }
     }
 }

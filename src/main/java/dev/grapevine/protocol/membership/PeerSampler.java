@@ -2,6 +2,7 @@ package dev.grapevine.protocol.membership;
 
 import dev.grapevine.membership.Origin;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
@@ -142,17 +143,8 @@ final class PeerSampler {
     }
 
     private int firstNotBefore(Candidate candidate) {
-        int low = 0;
-        int high = sorted.size();
-        while (low < high) {
-            int middle = (low + high) >>> 1;
-            if (ORDER.compare(sorted.get(middle), candidate) < 0) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        return low;
+        int index = Collections.binarySearch(sorted, candidate, ORDER);
+        return index < 0 ? -index - 1 : index;
     }
 
     /** A half-open range of indexes. */

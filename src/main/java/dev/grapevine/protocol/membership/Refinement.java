@@ -32,9 +32,4 @@ enum Refinement {
     static Set<Refinement> all() {
         return EnumSet.allOf(Refinement.class);
     }
-
-    /** Returns no extensions: SWIM with suspicion (Das, Gupta, Motivala, 2002). */
-    static Set<Refinement> none() {
-        return EnumSet.noneOf(Refinement.class);
-    }
 }

@@ -55,10 +55,6 @@ final class RumorQueue {
         this.capacity = capacity;
     }
 
-    boolean isEmpty() {
-        return size == 0;
-    }
-
     boolean needsRounds() {
         return size > passive;
     }

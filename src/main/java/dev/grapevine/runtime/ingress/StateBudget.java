@@ -46,11 +46,6 @@ public final class StateBudget {
         this.observer = observer;
     }
 
-    /** Returns a budget that refuses nothing. */
-    public static StateBudget unlimited() {
-        return new StateBudget(Long.MAX_VALUE, () -> 0, () -> 0, new GrapevineObserver() {});
-    }
-
     public long limit() {
         return limit;
     }

@@ -1,11 +1,10 @@
 package dev.grapevine.runtime.limit;
 
+import dev.grapevine.internal.Hashes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.protocol.calls.Rendezvous;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
 
 /** The hash of a store's name and a key. A {@link StoredBucket} is its own key, which saves an object for each. */
@@ -21,14 +20,9 @@ sealed class BucketKey permits StoredBucket {
 
     /** Clients choose the keys, so they must not be able to find collisions. */
     static BucketKey of(String store, String key) {
-        try {
-            byte[] text = (store + '\0' + key).getBytes(StandardCharsets.UTF_8);
-            ByteBuffer hash =
-                    ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(text));
-            return new BucketKey(hash.getLong(), hash.getLong());
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("Every JDK has SHA-256", e);
-        }
+        byte[] text = (store + '\0' + key).getBytes(StandardCharsets.UTF_8);
+        ByteBuffer hash = ByteBuffer.wrap(Hashes.sha256().digest(text));
+        return new BucketKey(hash.getLong(), hash.getLong());
     }
 
     final long rank(MemberId member) {

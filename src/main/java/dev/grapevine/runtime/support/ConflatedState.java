@@ -48,17 +48,8 @@ public final class ConflatedState<K extends Comparable<K>, S> {
     }
 
     public void put(K key, S state) {
-        change(new Change<>(key, state, false));
-    }
-
-    /** Removes a key and emits the given final state to subscribers. */
-    void remove(K key, S last) {
-        change(new Change<>(key, last, true));
-    }
-
-    private void change(Change<K, S> change) {
         synchronized (this) {
-            apply(change);
+            apply(new Change<>(key, state, false));
         }
         wakeAll();
     }

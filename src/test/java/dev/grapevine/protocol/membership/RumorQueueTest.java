@@ -34,7 +34,7 @@ class RumorQueueTest {
             assertThat(queue.take(3, 32, 1400)).containsExactly(dead(1));
         }
         assertThat(queue.take(3, 32, 1400)).isEmpty();
-        assertThat(queue.isEmpty()).isTrue();
+        assertThat(queue.size()).isZero();
     }
 
     @Test

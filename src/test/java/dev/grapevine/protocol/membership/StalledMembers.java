@@ -36,7 +36,7 @@ final class StalledMembers {
         static final Watch PLAIN_SWIM = new Watch(
                 "plain SWIM",
                 MembershipSettings.defaults().withSuspicionMultiplier(5).withSuspicionMaxMultiplier(1),
-                Refinement.none());
+                Set.of());
     }
 
     /**

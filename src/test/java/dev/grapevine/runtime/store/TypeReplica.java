@@ -64,7 +64,7 @@ final class TypeReplica implements WriteIngress {
                 TypedValue.store("x"),
                 view,
                 this,
-                StateBudget.unlimited(),
+                new StateBudget(Long.MAX_VALUE, () -> 0, () -> 0, GrapevineObserver.NONE),
                 new ConfirmationTracker(new CommandQueue(), List::of, new QuorumView(0, () -> 0)),
                 new LeasedReader(() -> 0, () -> false),
                 new QuorumView(0, () -> 0),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.runtime.support.ConflatedState.Change;
 import java.time.Duration;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -34,7 +35,7 @@ class ConflatedStateTest {
                 .expectNext("a1", "b1")
                 .then(() -> state.put("a", 2))
                 .expectNext("a2")
-                .then(() -> state.remove("b", 0))
+                .then(() -> remove(state, "b", 0))
                 .expectNext("-b")
                 .then(state::complete)
                 .verifyComplete();
@@ -85,7 +86,7 @@ class ConflatedStateTest {
 
     @Test
     void removingWhatIsNotThereTellsNobody() {
-        state.remove("x", 0);
+        remove(state, "x", 0);
         StepVerifier.create(told()).then(state::complete).verifyComplete();
     }
 
@@ -100,11 +101,11 @@ class ConflatedStateTest {
                     for (int i = 0; i < 1000; i++) {
                         state.put("c" + i, i);
                         state.put("c" + i, i + 1);
-                        state.remove("c" + i, i);
+                        remove(state, "c" + i, i);
                     }
-                    state.remove("b", 0);
+                    remove(state, "b", 0);
                     state.put("b", 2);
-                    state.remove("b", 0);
+                    remove(state, "b", 0);
                 })
                 .thenRequest(9)
                 .expectNext("-b")
@@ -129,7 +130,7 @@ class ConflatedStateTest {
                     if (put) {
                         source.put(key, value);
                     } else {
-                        source.remove(key, value);
+                        remove(source, key, value);
                     }
                 });
                 if (random.nextInt(4) == 0) {
@@ -142,6 +143,10 @@ class ConflatedStateTest {
                     .verifyComplete();
             assertThat(seen).as("seed %d", seed).isEqualTo(source.states());
         }
+    }
+
+    private static void remove(ConflatedState<String, Integer> from, String key, int last) {
+        from.changeAll(List.of(new Change<>(key, last, true)), () -> {});
     }
 
     private static void apply(Change<String, Integer> change, TreeMap<String, Integer> seen) {

@@ -307,7 +307,7 @@ class TopicChannelTest {
                 "m",
                 new StoreView(),
                 unasked(),
-                StateBudget.unlimited(),
+                new StateBudget(Long.MAX_VALUE, () -> 0, () -> 0, GrapevineObserver.NONE),
                 new ConfirmationTracker(new CommandQueue(), List::of, new QuorumView(0, () -> 0)),
                 new LeasedReader(() -> 0, () -> false),
                 new QuorumView(0, () -> 0),
