@@ -2,7 +2,6 @@ package dev.grapevine.tls;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -15,7 +14,6 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import java.security.spec.InvalidKeySpecException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
@@ -25,71 +23,49 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parsed content of a certificate or key file. Supported formats are PEM (with blocks in any order, any line
- * endings and any surrounding text), a DER certificate, PKCS#7 bundle or key, and a PKCS#12 or Java key store.
- *
- * @param certificates the certificates, in file order
- * @param keys the private keys
- * @param skipped descriptions of the skipped content, reported only if a key or certificate is missing
+ * A certificate or key file: PEM, with blocks in any order and any surrounding text, or else a key store. Unusable content
+ * fails with an {@link IllegalArgumentException} that names the file and the expected formats, and never quotes the content.
  */
-record CredentialFile(List<X509Certificate> certificates, List<PrivateKey> keys, List<String> skipped) {
+final class CredentialFile {
 
     /** Files are read into memory whole. This limit exceeds any real chain and key. */
     private static final long MAX_BYTES = 1 << 20;
 
-    private static final Pattern BLOCK =
-            Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----", Pattern.DOTALL);
-
     private static final String BEGIN = "-----BEGIN";
-    private static final Pattern BEGIN_MARKER = Pattern.compile(BEGIN);
-    private static final Pattern END_MARKER = Pattern.compile("-----END [^\\r\\n]{1,64}?-----");
+    private static final Pattern BLOCK =
+            Pattern.compile(" ([A-Z0-9 -]{1,64}?)-----(.*?)-----END \\1-----", Pattern.DOTALL);
 
-    private static final String JKS_MAGIC = "\u00fe\u00ed\u00fe\u00ed";
-    private static final String JCEKS_MAGIC = "\u00ce\u00ce\u00ce\u00ce";
-    private static final String BASE64_OF_BEGIN = "LS0tLS1CRUdJ";
+    private static final String EXPECTED =
+            ". Expected PEM (CERTIFICATE blocks, and an RSA, EC or EdDSA key in PKCS#8, or"
+                    + " unencrypted in PKCS#1 or SEC1), or a PKCS#12 or JKS key store with its password";
+    private static final String UNDECRYPTABLE =
+            "the password is missing or wrong, the file is damaged, or this JDK does not support its algorithms or a non-ASCII password";
 
-    /**
-     * Parses the content of a file.
-     *
-     * @param path the file, for error messages
-     * @param content the content of the file
-     * @param password the password of a key store or encrypted key, or null
-     * @throws IllegalArgumentException if the content is unusable; the message names the file, the cause and, where
-     *     possible, a command that fixes it
-     */
-    static CredentialFile read(Path path, byte[] content, char @Nullable [] password) {
-        CredentialFile read = new CredentialFile(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
-        Matcher blocks = BLOCK.matcher(text(content));
-        boolean isText = false;
-        while (blocks.find()) {
-            isText = true;
-            read.add(path, blocks.group(1), blocks.group(2), password);
+    private record Block(String label, String base64) {
+        byte[] der() {
+            return Base64.getMimeDecoder().decode(base64);
         }
-        String rest = blocks.replaceAll("");
-        if (!isText) {
-            read.addBinary(path, content, password);
-        } else if (isTruncated(rest)) {
-            throw problem(path, "has a PEM block that is truncated or damaged", null);
-        } else if (rest.contains(BEGIN)) {
-            read.skipped.add("It " + explainPem(path, rest));
-        }
-        return read;
     }
 
-    /**
-     * Whether a block lacks its END line, or the text stops inside a BEGIN line. Skipping that block could drop a
-     * trusted CA.
-     */
-    private static boolean isTruncated(String text) {
-        String lastLine = text.substring(text.lastIndexOf('\n') + 1);
-        return (!lastLine.isEmpty() && BEGIN.startsWith(lastLine))
-                || BEGIN_MARKER.matcher(text).results().count()
-                        > END_MARKER.matcher(text).results().count();
-    }
+    private final Path path;
+    private final List<Block> blocks = new ArrayList<>();
+    private final char @Nullable [] password;
+    private final List<PrivateKey> storedKeys = new ArrayList<>();
+    private final List<X509Certificate> storedCertificates = new ArrayList<>();
 
-    /** Reports a missing key or certificate, with the skipped content that may explain it. */
-    IllegalArgumentException missing(Path path, String what) {
-        return problem(path, skipped.isEmpty() ? what : what + ". " + String.join(". ", skipped), null);
+    CredentialFile(Path path, byte[] content, char @Nullable [] password) {
+        this.path = path;
+        this.password = password;
+        // Windows PowerShell writes UTF-16 with a byte order mark. Other encodings agree on PEM's characters.
+        boolean isUtf16 = content.length > 2 && (content[0] & 0xff) + (content[1] & 0xff) == 0xff + 0xfe;
+        String text = new String(content, isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.ISO_8859_1);
+        if (text.isBlank()) {
+            throw unusable("is empty", null);
+        } else if (text.contains(BEGIN)) {
+            readPem(text);
+        } else {
+            readKeyStore(content);
+        }
     }
 
     static byte[] content(Path path) {
@@ -110,168 +86,94 @@ record CredentialFile(List<X509Certificate> certificates, List<PrivateKey> keys,
         }
     }
 
-    /** Some Windows shells write UTF-16. All other encodings agree on the ASCII characters that PEM uses. */
-    private static String text(byte[] content) {
-        Charset charset = StandardCharsets.ISO_8859_1;
-        if (content.length > 2 && (content[0] & 0xff) + (content[1] & 0xff) == 0xff + 0xfe) {
-            charset = StandardCharsets.UTF_16;
+    /** Refuses a truncated block, even one that ends inside its BEGIN line, because skipping it could drop a trusted CA. */
+    private void readPem(String text) {
+        String[] parts = text.split(BEGIN, -1);
+        for (int i = 1; i < parts.length; i++) {
+            Matcher block = BLOCK.matcher(parts[i]);
+            if (block.lookingAt()) {
+                blocks.add(new Block(block.group(1), block.group(2)));
+            }
         }
-        return new String(content, charset);
+        String lastLine = text.substring(text.lastIndexOf('\n') + 1);
+        if (blocks.size() < parts.length - 1 || (!lastLine.isEmpty() && BEGIN.startsWith(lastLine))) {
+            throw problem(path, "has a PEM block that is truncated or damaged", null);
+        }
     }
 
-    private void add(Path path, String kind, String encoded, char @Nullable [] password) {
-        byte[] der;
+    private void readKeyStore(byte[] content) {
         try {
-            der = Base64.getMimeDecoder().decode(encoded);
-        } catch (IllegalArgumentException e) {
-            throw problem(path, "has a damaged " + kind + " block (" + e.getMessage() + ")", e);
-        }
-        switch (kind) {
-            case "CERTIFICATE", "X509 CERTIFICATE", "TRUSTED CERTIFICATE" -> certificates.add(certificate(path, der));
-            case "PKCS7", "CMS" -> {
-                if (!addBundle(der)) {
-                    skipped.add("Its PKCS#7 block is damaged or has no certificates");
+            KeyStore store = KeyStore.getInstance("PKCS12"); // also reads JKS
+            store.load(new ByteArrayInputStream(content), password);
+            for (String alias : Collections.list(store.aliases())) {
+                if (store.getKey(alias, password) instanceof PrivateKey key) {
+                    storedKeys.add(key);
+                }
+                Certificate[] chain = store.getCertificateChain(alias);
+                for (Certificate entry : chain == null ? new Certificate[] {store.getCertificate(alias)} : chain) {
+                    if (entry instanceof X509Certificate certificate) {
+                        storedCertificates.add(certificate);
+                    }
                 }
             }
-            case "PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY" -> keys.add(PrivateKeyDecoder.decode(path, der));
-            case "ENCRYPTED PRIVATE KEY" -> keys.add(PrivateKeyDecoder.decrypt(path, der, password));
-            case "DSA PRIVATE KEY" -> throw problem(path, "has a DSA key, which is not supported", null);
-            case "OPENSSH PRIVATE KEY" ->
-                throw problem(path, "has an OpenSSH key. Convert it with: ssh-keygen -p -m PKCS8 -f " + path, null);
-            default -> {} // parameters, requests, public keys
+        } catch (GeneralSecurityException | IOException e) {
+            throw e instanceof GeneralSecurityException || e.getCause() instanceof GeneralSecurityException
+                    ? unusable("is a key store that cannot be read: " + UNDECRYPTABLE, e)
+                    : unusable("has no PEM block, and is not a readable key store", e);
         }
     }
 
-    private boolean addBundle(byte[] der) {
+    /** Returns the certificates in file order, at least one. */
+    List<X509Certificate> certificates() {
+        List<X509Certificate> certificates = new ArrayList<>(storedCertificates);
         try {
-            return certificates.addAll(
-                    CertificateFactory.getInstance("X.509").generateCertificates(new ByteArrayInputStream(der)).stream()
-                            .map(X509Certificate.class::cast)
-                            .toList());
-        } catch (CertificateException e) {
-            return false;
+            for (Block block : blocks) {
+                if (block.label.endsWith("CERTIFICATE")) {
+                    certificates.add((X509Certificate) CertificateFactory.getInstance("X.509")
+                            .generateCertificate(new ByteArrayInputStream(block.der())));
+                }
+            }
+        } catch (CertificateException | IllegalArgumentException e) {
+            throw unusable("has a certificate that cannot be read (" + e.getMessage() + ")", e);
         }
+        if (certificates.isEmpty()) {
+            throw unusable(
+                    blocks.isEmpty()
+                            ? "is a key store without a readable certificate. Add CAs with keytool -importcert"
+                            : "has no certificate",
+                    null);
+        }
+        return certificates;
     }
 
-    private static X509Certificate certificate(Path path, byte[] der) {
+    /** Returns the only private key. */
+    PrivateKey key() {
+        List<PrivateKey> keys = new ArrayList<>(storedKeys);
+        blocks.stream()
+                .filter(block -> block.label.endsWith("PRIVATE KEY"))
+                .forEach(block -> keys.add(decodeKey(block)));
+        if (keys.size() != 1) {
+            throw unusable("must contain exactly one private key, but has " + keys.size(), null);
+        }
+        PrivateKeyDecoder.requireSupportedCurve(path, keys.get(0));
+        return keys.get(0);
+    }
+
+    private PrivateKey decodeKey(Block block) {
+        boolean isEncrypted = block.label.startsWith("ENCRYPTED");
         try {
-            return (X509Certificate)
-                    CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der));
-        } catch (CertificateException e) {
-            throw problem(
-                    path,
-                    "has a certificate that cannot be read ("
-                            + PrivateKeyDecoder.explain(e, String.valueOf(e.getMessage())) + ")",
+            return PrivateKeyDecoder.decode(
+                    isEncrypted ? PrivateKeyDecoder.decrypt(block.der(), password) : block.der());
+        } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
+            throw unusable(
+                    "has a private key that cannot be read: "
+                            + (isEncrypted ? UNDECRYPTABLE : "it is damaged, or its format or curve is not supported"),
                     e);
         }
     }
 
-    private void addBinary(Path path, byte[] content, char @Nullable [] password) {
-        if (isCertificate(content)) {
-            certificates.add(certificate(path, content));
-        } else if (PrivateKeyDecoder.isPlainKey(content)) {
-            keys.add(PrivateKeyDecoder.decode(path, content));
-        } else if (PrivateKeyDecoder.isEncryptedKey(content)) {
-            keys.add(PrivateKeyDecoder.decrypt(path, content, password));
-        } else if (!addBundle(content)) {
-            addKeyStore(path, content, password);
-        }
-    }
-
-    private void addKeyStore(Path path, byte[] content, char @Nullable [] password) {
-        KeyStore store = keyStore(path, content, password);
-        try {
-            for (String alias : Collections.list(store.aliases())) {
-                add(store, alias, password);
-            }
-        } catch (GeneralSecurityException e) {
-            String cause =
-                    password == null ? "no password is given" : "the key password differs from the given password";
-            if (e.getCause() instanceof InvalidKeySpecException) {
-                cause = "its type or parameters are not supported";
-            }
-            throw problem(path, "is a key store whose key cannot be read: " + PrivateKeyDecoder.explain(e, cause), e);
-        }
-        if (certificates.isEmpty()) {
-            skipped.add(
-                    password == null
-                            ? "It is a key store, and no password is given"
-                            : "In a key store, the JDK ignores unencrypted keys and CA certificates not marked as trusted. Use PEM files or keytool -importcert");
-        }
-    }
-
-    private void add(KeyStore store, String alias, char @Nullable [] password) throws GeneralSecurityException {
-        if (store.getKey(alias, password) instanceof PrivateKey key) {
-            keys.add(key);
-        }
-        Certificate[] chain = store.getCertificateChain(alias);
-        for (Certificate certificate : chain == null ? new Certificate[] {store.getCertificate(alias)} : chain) {
-            if (certificate instanceof X509Certificate known) {
-                certificates.add(known);
-            }
-        }
-    }
-
-    private static boolean isCertificate(byte[] content) {
-        try {
-            return CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(content))
-                    != null;
-        } catch (CertificateException e) {
-            return false;
-        }
-    }
-
-    private static KeyStore keyStore(Path path, byte[] content, char @Nullable [] password) {
-        Exception failure = null;
-        for (String type : List.of("PKCS12", "JKS")) {
-            try {
-                KeyStore store = KeyStore.getInstance(type);
-                store.load(new ByteArrayInputStream(content), password);
-                return store;
-            } catch (GeneralSecurityException | IOException e) {
-                if (e.getCause() instanceof GeneralSecurityException) {
-                    String cause =
-                            password == null ? "no password is given" : "the password is wrong or the file is damaged";
-                    throw problem(
-                            path, "is a key store that cannot be read: " + PrivateKeyDecoder.explain(e, cause), e);
-                }
-                failure = failure == null ? e : failure;
-            }
-        }
-        throw problem(path, explainUnreadable(path, content, failure), failure);
-    }
-
-    private static String explainUnreadable(Path path, byte[] content, @Nullable Exception failure) {
-        String text = text(content);
-        if (text.isBlank()) {
-            return "is empty";
-        }
-        if (text.contains(BEGIN)) {
-            return explainPem(path, text);
-        }
-        if (text.contains(BASE64_OF_BEGIN) || text.startsWith("MII")) {
-            return "is base64-encoded, like the data of a Kubernetes Secret. Decode it first";
-        }
-        if (text.startsWith(JCEKS_MAGIC)) {
-            return "is a JCEKS key store. Convert it to PKCS#12 with keytool -importkeystore";
-        }
-        if (text.startsWith(JKS_MAGIC) || DerValue.startsWith(content, DerValue.INTEGER, DerValue.SEQUENCE)) {
-            return "is a key store that cannot be read: "
-                    + PrivateKeyDecoder.explain(failure, "it is truncated or damaged");
-        }
-        return content[0] == DerValue.SEQUENCE && DerValue.fields(content).isEmpty()
-                ? "is truncated or damaged"
-                : "has no PEM block, and is neither a certificate nor a key store nor a private key";
-    }
-
-    private static String explainPem(Path path, String text) {
-        String conversion = ". Convert it with: openssl pkcs8 -topk8 -in " + path + " -out key.pem";
-        if (text.contains("Proc-Type:")) {
-            return "has a key with legacy PEM encryption (Proc-Type), which is not supported" + conversion;
-        }
-        return text.contains("BEGIN RSA-PSS")
-                ? "has an RSA-PSS key that is not in PKCS#8" + conversion
-                : "has a PEM block that is truncated or damaged";
+    private IllegalArgumentException unusable(String what, @Nullable Exception cause) {
+        return problem(path, what + EXPECTED, cause);
     }
 
     static IllegalArgumentException problem(Path path, String what, @Nullable Exception cause) {

@@ -1,6 +1,7 @@
 package dev.grapevine.tls;
 
 import java.nio.file.Path;
+import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
@@ -37,28 +38,13 @@ final class CredentialFiles implements Supplier<TlsMaterial> {
     }
 
     private TlsMaterial material(byte[] ofKey, byte[] ofCertificate, byte[] ofTrusted) {
-        CredentialFile keys = CredentialFile.read(key, ofKey, password);
-        if (keys.keys().size() != 1) {
-            throw keys.missing(
-                    key,
-                    "must contain exactly one private key, but has "
-                            + keys.keys().size());
-        }
-        PrivateKeyDecoder.requireSupportedCurve(key, keys.keys().get(0));
-        List<X509Certificate> chain = certificates(certificate, ofCertificate);
-        List<X509Certificate> authorities = certificates(trusted, ofTrusted);
+        PrivateKey own = new CredentialFile(key, ofKey, password).key();
+        List<X509Certificate> chain = new CredentialFile(certificate, ofCertificate, password).certificates();
+        List<X509Certificate> authorities = new CredentialFile(trusted, ofTrusted, password).certificates();
         try {
-            return new TlsMaterial(keys.keys().get(0), chain, authorities);
+            return new TlsMaterial(own, chain, authorities);
         } catch (IllegalArgumentException e) {
             throw CredentialFile.problem(certificate, "and " + key + " do not match: " + e.getMessage(), e);
         }
-    }
-
-    private List<X509Certificate> certificates(Path file, byte[] content) {
-        CredentialFile found = CredentialFile.read(file, content, password);
-        if (found.certificates().isEmpty()) {
-            throw found.missing(file, "has no certificate");
-        }
-        return found.certificates();
     }
 }

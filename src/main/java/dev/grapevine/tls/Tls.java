@@ -109,8 +109,7 @@ public final class Tls {
      *
      * <p>Two of the paths may refer to the same file.
      *
-     * <p>DER and PKCS#7 files work too. Replace each file atomically, because a file that is truncated between two PEM
-     * blocks looks complete.
+     * <p>Replace each file atomically, because a file that is truncated between two PEM blocks looks complete.
      *
      * @param certificate the file with the member's certificate and any intermediate CA certificates
      * @param key the file with the private key, in PKCS#8, PKCS#1 or SEC1 format

@@ -2,12 +2,17 @@ package dev.grapevine.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.PrivateKey;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
 import java.security.spec.InvalidKeySpecException;
 import java.util.Arrays;
 import java.util.Base64;
@@ -40,21 +45,16 @@ class CredentialFormatsTest {
                 .isThrownBy(() -> load(CERTIFICATE, key, password))
                 .withMessageStartingWith("TLS: " + key)
                 .withMessageContaining(cause)
-                .withMessageNotContaining("incorrect")
-                .matches(
-                        e -> e.toString().contains("is wrong") == cause.contains("is wrong"),
-                        "blames only a wrong password");
+                .withMessageNotContaining("incorrect");
     }
 
     @ParameterizedTest
     @CsvSource({
         "rsa.crt, rsa-pkcs1.key",
-        "rsa.crt, rsa-pkcs1.der",
         "ec.crt, ec-parameters.key",
-        "ec.crt, ec-sec1.der",
-        "ec.crt, ec-pkcs8.der",
-        "ec.crt, ec-aes256.der",
-        "ec.crt, ec-pbe.key"
+        "ec.crt, ec-aes256.key",
+        "ec.crt, ec-pbe.key",
+        "ec-default.p12, ec-default.p12"
     })
     void commonKeyFormatsAreReadAndMatchTheirCertificate(String certificate, String key) {
         assertThat(load(FIXTURES.resolve(certificate), FIXTURES.resolve(key), "secret")
@@ -66,48 +66,79 @@ class CredentialFormatsTest {
     @Test
     void rsaPssKeysAreRead() {
         Path key = FIXTURES.resolve("pss.key");
-        assertThat(CredentialFile.read(key, CredentialFile.content(key), null).keys())
-                .extracting(PrivateKey::getAlgorithm)
-                .containsExactly("RSASSA-PSS");
+        assertThat(new CredentialFile(key, CredentialFile.content(key), null)
+                        .key()
+                        .getAlgorithm())
+                .isEqualTo("RSASSA-PSS");
+    }
+
+    @Test
+    void aJksKeyStoreIsRead() throws GeneralSecurityException, IOException {
+        TlsMaterial material = load(CERTIFICATE, KEY, "secret");
+        KeyStore store = KeyStore.getInstance("JKS");
+        store.load(null, null);
+        store.setKeyEntry(
+                "orders",
+                material.key(),
+                "secret".toCharArray(),
+                material.chain().toArray(Certificate[]::new));
+        Path file = folder.resolve("orders.jks");
+        try (OutputStream out = Files.newOutputStream(file)) {
+            store.store(out, "secret".toCharArray());
+        }
+
+        assertThat(load(file, file, "secret").chain()).isEqualTo(material.chain());
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"bundle.p7b", "bundle.p7c"})
-    void pkcs7BundlesAreRead(String bundle) {
-        assertThat(load(FIXTURES.resolve(bundle), KEY, "secret").trusted()).hasSize(2);
+    @ValueSource(strings = {"ec-pkcs8.der", "bundle.p7b", "trust.jceks", "ec-proc-type.key"})
+    void otherFormatsAreRefusedWithTheExpectedOnes(String file) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> load(FIXTURES.resolve(file), FIXTURES.resolve(file), "secret"))
+                .withMessageStartingWith("TLS: " + FIXTURES.resolve(file))
+                .withMessageContainingAll("Expected PEM", "PKCS#8", "unencrypted in PKCS#1 or SEC1", "PKCS#12");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ec-proc-type.key", "ec-explicit.key", "ec-aes256.key"})
+    void aFailureQuotesNothingOfTheKey(String name) throws IOException {
+        Path key = FIXTURES.resolve(name);
+        StringWriter trace = new StringWriter();
+
+        catchThrowable(() -> load(CERTIFICATE, key, "hunter2")).printStackTrace(new PrintWriter(trace));
+
+        assertThat(trace.toString())
+                .doesNotContain("hunter2")
+                .doesNotContain(Files.readAllLines(key).stream()
+                        .filter(line -> line.length() == 64)
+                        .map(line -> line.substring(0, 12))
+                        .toList());
     }
 
     @ParameterizedTest
     @CsvSource({
-        "ec-proc-type.key, secret, legacy PEM encryption",
-        "ec-des3.key, secret, algorithm that this JDK does not support",
-        "ec-2des.key, secret, algorithm that this JDK does not support",
-        "ec-scrypt.key, secret, algorithm that this JDK does not support",
-        "ec-des3.p12, secret, algorithm that this JDK does not support",
-        "ec-2des.p12, secret, algorithm that this JDK does not support",
-        "ec-key-des3.p12, secret, algorithm that this JDK does not support",
-        "ec-sha3.p12, secret, algorithm that this JDK does not support",
-        "ec-explicit.key, , explicit curve parameters",
-        "ec-explicit.p12, secret, explicit curve parameters",
+        "ec-des3.key, secret, does not support its algorithms",
+        "ec-scrypt.key, secret, does not support its algorithms",
+        "ec-key-des3.p12, secret, does not support its algorithms",
+        "ec-explicit.key, , curve is not supported",
         "secp256k1.key, , curve that this JDK does not support",
-        "ec-plain.p12, secret, unencrypted keys",
-        "key-password.jks, secret, key password differs",
-        "trust.jceks, secret, JCEKS",
-        "ec-default.p12, , no password is given",
-        "ec-aes256.der, , no password is given",
-        "ec-default.p12, other, password is wrong",
-        "key-password.jks, other, password is wrong",
-        "ec-aes256.key, other, password is wrong"
+        "ec-plain.p12, secret, exactly one private key",
+        "key-password.jks, secret, password is missing or wrong",
+        "ec-default.p12, , password is missing or wrong",
+        "ec-aes256.key, , password is missing or wrong",
+        "ec-default.p12, other, password is missing or wrong",
+        "key-password.jks, other, password is missing or wrong",
+        "ec-aes256.key, other, password is missing or wrong"
     })
     void anUnusableKeyIsReportedWithItsCause(String key, @Nullable String password, String cause) {
         assertRefused(FIXTURES.resolve(key), password, cause);
     }
 
     @ParameterizedTest
-    @CsvSource({"trust.p12, , no password is given", "ec-nokeys.p12, secret, keytool -importcert"})
+    @CsvSource({"trust.p12, , with its password", "ec-nokeys.p12, secret, keytool -importcert"})
     void aTrustStoreThatAppearsEmptyIsExplained(String store, @Nullable String password, String cause) {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> load(FIXTURES.resolve(store), FIXTURES.resolve("ec-pkcs8.der"), password))
+                .isThrownBy(() -> load(FIXTURES.resolve(store), FIXTURES.resolve("ec-parameters.key"), password))
                 .withMessageContaining(cause);
     }
 
@@ -118,18 +149,21 @@ class CredentialFormatsTest {
         try {
             SecretKeyFactory.getInstance("PBE").generateSecret(new PBEKeySpec(password.toCharArray()));
         } catch (InvalidKeySpecException unsupported) {
-            assertRefused(FIXTURES.resolve(key), password, "only printable ASCII");
+            assertRefused(FIXTURES.resolve(key), password, "non-ASCII password");
             return;
         }
         assertThat(load(CERTIFICATE, FIXTURES.resolve(key), password).chain()).hasSize(1);
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"ec-parameters.key", "ec-sec1.der", "ec-default.p12", "key-password.jks"})
-    void aTruncatedFileIsReported(String name) throws IOException {
+    @CsvSource({
+        "ec-parameters.key, truncated",
+        "ec-default.p12, not a readable key store",
+        "key-password.jks, not a readable key store"
+    })
+    void aTruncatedFileIsReported(String name, String cause) throws IOException {
         byte[] content = Files.readAllBytes(FIXTURES.resolve(name));
-        assertRefused(
-                Files.write(folder.resolve(name), Arrays.copyOf(content, content.length / 2)), "secret", "truncated");
+        assertRefused(Files.write(folder.resolve(name), Arrays.copyOf(content, content.length / 2)), "secret", cause);
     }
 
     @ParameterizedTest
@@ -167,7 +201,7 @@ class CredentialFormatsTest {
         Path file = folder.resolve("tls.key");
         assertRefused(folder, null, "is a directory");
         assertRefused(Files.writeString(file, "\n"), null, "is empty");
-        assertRefused(Files.write(file, Base64.getEncoder().encode(Files.readAllBytes(KEY))), null, "base64-encoded");
+        assertRefused(Files.write(file, Base64.getEncoder().encode(Files.readAllBytes(KEY))), null, "has no PEM block");
         assertRefused(Files.writeString(file, Files.readString(KEY).replace("\n", "\\n")), "secret", "damaged");
     }
 

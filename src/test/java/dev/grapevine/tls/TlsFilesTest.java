@@ -75,7 +75,7 @@ class TlsFilesTest {
     }
 
     @Test
-    void keyStoresAndSingleCertificatesAreRead() throws Exception {
+    void keyStoresAreRead() throws Exception {
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
         store.setKeyEntry(
@@ -87,11 +87,11 @@ class TlsFilesTest {
         try (var out = Files.newOutputStream(file)) {
             store.store(out, "geheim".toCharArray());
         }
-        Path root = Files.write(folder.resolve("ca.der"), ROOT.getCertificate().getEncoded());
+        Path root = file("ca.crt", ROOT.getCertificatePEM());
         isRead(Tls.files(file, file, root, "geheim").material());
         assertThatThrownBy(() -> Tls.files(file, file, root, "falsch").material())
-                .hasMessage("TLS: " + file
-                        + " is a key store that cannot be read: the password is wrong or the file is damaged");
+                .hasMessageStartingWith(
+                        "TLS: " + file + " is a key store that cannot be read: the password is missing or wrong");
         assertThatThrownBy(() -> Tls.files(file, file, root).material()).hasMessageStartingWith("TLS: " + file);
     }
 
@@ -104,15 +104,16 @@ class TlsFilesTest {
         assertThatThrownBy(() -> Tls.files(missing, key, root).material())
                 .hasMessage("TLS: " + missing + " does not exist");
         assertThatThrownBy(() -> Tls.files(key, key, root).material())
-                .hasMessage("TLS: " + key + " has no certificate");
+                .hasMessageStartingWith("TLS: " + key + " has no certificate. Expected PEM");
         assertThatThrownBy(() -> Tls.files(crt, crt, root).material())
-                .hasMessage("TLS: " + crt + " must contain exactly one private key, but has 0");
+                .hasMessageStartingWith(
+                        "TLS: " + crt + " must contain exactly one private key, but has 0. Expected PEM");
         Path old = file(
                 "old.key",
                 "-----BEGIN RSA PRIVATE KEY-----\n" + Base64.getMimeEncoder().encodeToString(new byte[80])
                         + "\n-----END RSA PRIVATE KEY-----\n");
         assertThatThrownBy(() -> Tls.files(crt, old, root).material())
-                .hasMessage("TLS: " + old + " has a private key that cannot be read: it is truncated or damaged");
+                .hasMessageStartingWith("TLS: " + old + " has a private key that cannot be read: it is damaged");
         Path other = file("other.key", Certificates.signed(ROOT, "x").getPrivateKeyPEM());
         assertThatThrownBy(() -> Tls.files(crt, other, root).material())
                 .hasMessageStartingWith(
@@ -120,7 +121,7 @@ class TlsFilesTest {
         Path text = file("notes.txt", "certificates: see the wiki");
         assertThatThrownBy(() -> Tls.files(crt, key, text).material())
                 .hasMessageStartingWith(
-                        "TLS: " + text + " has no PEM block, and is neither a certificate nor a key store");
+                        "TLS: " + text + " has no PEM block, and is not a readable key store. Expected PEM");
         Path damaged = file("damaged.crt", "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n");
         assertThatThrownBy(() -> Tls.files(damaged, key, root).material())
                 .hasMessageStartingWith("TLS: " + damaged + " has a certificate that cannot be read");
