@@ -100,19 +100,12 @@ class UpdateIsolationTest extends LoopbackNodes {
     }
 
     @Test
-    void blockingOnAnUpdateOfItsOwnKeyFailsImmediately() {
-        String cause = InstrumentedRun.isActive()
-                ? "for more than 20 s. The likely cause is that it is nested in an update function that waits for it"
-                : "inside an update that it has to wait for";
-        Mono<String> inner = map.update("a", value -> "inner");
-        Mono<String> middle = other.update("c", value -> inner.block(PATIENCE));
-        for (Mono<String> nested : List.of(inner, middle)) {
-            StepVerifier.create(map.update("a", value -> nested.block(PATIENCE)))
-                    .expectErrorMessage("Cannot wait for an update of map 'm' " + cause
-                            + ". Chain the updates with then or flatMap instead")
-                    .verify(PATIENCE);
-        }
-        assertThat(map.size()).isZero();
+    void aFunctionThatGivesUpOnAnUpdateOfItsOwnKeyLeavesTheKeyUsable() {
+        StepVerifier.create(map.update("a", value -> map.update("a", this::add).block(Duration.ofMillis(50))))
+                .expectError(IllegalStateException.class)
+                .verify(PATIENCE);
+
+        assertThat(map.update("a", this::add).block(PATIENCE)).isEqualTo("+");
     }
 
     @Test
@@ -148,10 +141,14 @@ class UpdateIsolationTest extends LoopbackNodes {
 
     @Test
     @Tag("full")
-    void anyOtherWaitForAnUpdateOfItsOwnKeyFailsOnceItLasts() {
+    void anyWaitForAnUpdateOfItsOwnKeyFailsOnceItLasts() {
         assertEachFails(
                 PATIENCE,
                 List.of(
+                        key -> map.update(key, this::add).block(PATIENCE),
+                        key -> other.update(
+                                        "c", value -> map.update(key, this::add).block(PATIENCE))
+                                .block(PATIENCE),
                         key -> join(map.update(key, this::add)),
                         key -> join(other.update("b", value -> join(map.update(key, this::add)))),
                         key -> {
@@ -161,7 +158,7 @@ class UpdateIsolationTest extends LoopbackNodes {
                         },
                         key -> Mono.fromFuture(map.update(key, this::add).toFuture())
                                 .block(PATIENCE),
-                        key -> map.update(key, this::add).share().block(PATIENCE),
+                        key -> map.update(key, this::add).share().block(), // polls, so one check may miss it
                         key -> map.update(key, this::add)
                                 .timeout(PATIENCE)
                                 .flux()
@@ -211,6 +208,7 @@ class UpdateIsolationTest extends LoopbackNodes {
     }
 
     @Test
+    @Tag("full")
     void ofTwoFunctionsThatWaitForEachOthersMapsOneFailsWithoutEffect() {
         Mono<String> first =
                 crossing(map, "a", () -> other.update("a", this::add).block(PATIENCE));

@@ -47,7 +47,8 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @return the value, or null if there is none. Without {@link #withStrictReads()}, also null if the codec cannot
      *     decode it
      */
-    @Nullable V get(K key);
+    @Nullable
+    V get(K key);
 
     /**
      * Reads a key, and sees every write that has completed through {@link #withReadYourWrites()} on any ready member.
@@ -231,8 +232,8 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * <p>Keep the function shorter than the time between other members' writes of the key. The calling thread's later
      * writes of the key wait for the update. Per map, up to 1,048,576 calls and 64 MiB can wait in this way.
      *
-     * <p>Do not nest writes in the function. Two functions that wait for each other's keys fail. If a function starts
-     * an update of its own key and waits for any future or latch, the failure takes 20 s. Nested calls that other
+     * <p>Do not nest writes in the function. If a function starts an update of its own key and then waits or sleeps,
+     * that update fails after 20 s. So does one of two functions that wait for each other's keys. Nested calls that other
      * threads create are not detected, and can make the key's updates repeat or hang.
      *
      * @param key the key

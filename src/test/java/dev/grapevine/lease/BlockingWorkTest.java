@@ -11,6 +11,7 @@ import dev.grapevine.test.LoopbackCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
@@ -250,6 +251,24 @@ class BlockingWorkTest {
                 .expectNext("ran")
                 .expectComplete()
                 .verify(Await.PATIENCE);
+    }
+
+    @Test
+    void aCallThatTheWorkTriggersForAnotherBlockedThreadTakesItsTurn() {
+        Sinks.Empty<Void> trigger = Sinks.empty();
+        CountDownLatch subscribed = new CountDownLatch(1);
+        Mono<String> triggered = trigger.asMono()
+                .and(Mono.fromRunnable(subscribed::countDown))
+                .then(at(0).run("a", Await.PATIENCE, lease -> Mono.just("ran")));
+        CompletableFuture<String> result = Mono.fromCallable(triggered::block)
+                .subscribeOn(Schedulers.boundedElastic())
+                .toFuture();
+        assertThat(Await.opened(subscribed)).isTrue();
+
+        at(0).run("a", Await.PATIENCE, lease -> Mono.fromCallable(trigger::tryEmitEmpty))
+                .block();
+
+        assertThat(result).succeedsWithin(Await.PATIENCE).isEqualTo("ran");
     }
 
     @Test

@@ -3,18 +3,19 @@ package dev.grapevine.runtime.lease;
 import dev.grapevine.lease.Lease;
 import dev.grapevine.lease.LeaseHeldException;
 import dev.grapevine.lease.LeaseLostException;
-import dev.grapevine.runtime.support.CallerInspector;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
 import reactor.core.Disposable;
+import reactor.core.Scannable;
 import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.FluxSink;
@@ -34,6 +35,7 @@ final class LeasedWork {
             ". Likely causes are a concurrent call, or that this one is nested in the holder's work: leases are not reentrant";
 
     private static final Duration NESTED_LEADER_WAIT = Duration.ofSeconds(20);
+    private static final int MAX_OPERATORS = 1_000;
 
     /** The work that this thread is subscribing to, since {@code block()} passes on no context. */
     private static final ThreadLocal<@Nullable LeasedWork> CURRENT = new ThreadLocal<>();
@@ -63,9 +65,26 @@ final class LeasedWork {
         LeasedWork onThread = CURRENT.get();
         LeasedWork outer = caller.currentContext().getOrDefault(LeasedWork.class, onThread);
         this.enclosing = outer;
-        this.isAwaitedByEnclosing = outer != null
-                && (CallerInspector.leadsTo(caller, outer.running)
-                        || (outer.equals(onThread) && CallerInspector.blocks(caller, LeasedWork.class)));
+        this.isAwaitedByEnclosing = outer != null && outer.awaits(caller);
+    }
+
+    /**
+     * Returns whether a caller's operators lead to this work's subscriber, or to a {@code block()} on its thread. A false
+     * result proves nothing, because a tracer's subscriber hides those behind it.
+     */
+    private boolean awaits(CoreSubscriber<?> caller) {
+        Object next = caller;
+        for (int i = 0; i < MAX_OPERATORS && next != null; i++) {
+            if (next.equals(running)) {
+                return true;
+            }
+            if (next instanceof CountDownLatch && next instanceof Scannable latch) {
+                // That is how block() waits. A latch that has its subscription already may be another thread's.
+                return equals(CURRENT.get()) && latch.scanUnsafe(Scannable.Attr.PARENT) == null;
+            }
+            next = Scannable.from(next).scanUnsafe(Scannable.Attr.ACTUAL);
+        }
+        return false;
     }
 
     private Mono<Void> gracePeriod() {

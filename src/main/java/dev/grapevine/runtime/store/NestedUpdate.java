@@ -2,7 +2,6 @@ package dev.grapevine.runtime.store;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.internal.LogSanitizer;
-import dev.grapevine.runtime.support.CallerInspector;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -15,12 +14,11 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
 
 /**
- * An update that another update's function has started. It fails if it is queued behind that function while the function
- * waits: immediately if the wait is a {@code block()} on this update, and otherwise after {@link #MAX_WAIT}.
+ * An update that another update's function has started. It fails after {@link #MAX_WAIT} if it is queued behind that
+ * function, directly or through a cycle, while the function waits.
  */
 @NullMarked
 final class NestedUpdate {
@@ -36,11 +34,6 @@ final class NestedUpdate {
     private final WriteSequencer store;
     private final Bytes key;
     private final Function<Duration, Mono<Void>> timer;
-
-    /** Whether the function was in some {@code block()} when it started this update, and whether in one on this update. */
-    private volatile boolean isInBlock;
-
-    private volatile boolean isBlocking;
 
     NestedUpdate(
             UpdateScope outer, String name, WriteSequencer store, Bytes key, Function<Duration, Mono<Void>> timer) {
@@ -59,28 +52,14 @@ final class NestedUpdate {
         }
     }
 
-    boolean mayBeAwaited() {
-        return isInBlock ? outer.isRunning() : outer.isParked();
-    }
-
     /** Keeps this update in the graph while it and the function run. */
     <V> Mono<V> track(Mono<V> update) {
-        return new Mono<>() {
-            @Override
-            public void subscribe(CoreSubscriber<? super V> caller) {
-                Mono.using(() -> begin(caller), begun -> update, NestedUpdate::end, true)
-                        .subscribe(caller);
-            }
-        };
+        return Mono.using(this::begin, begun -> update, NestedUpdate::end, true);
     }
 
-    private NestedUpdate begin(CoreSubscriber<?> caller) {
-        isInBlock = outer.equals(UpdateScope.current()) && CallerInspector.isInBlock(UpdateScope.class);
-        isBlocking = isInBlock && CallerInspector.blocks(caller, UpdateScope.class);
+    private NestedUpdate begin() {
         synchronized (GRAPH) {
-            if (waitsFor(outer, true, new HashSet<>())) {
-                throw deadlock(" inside an update that it has to wait for");
-            } else if (outer.isRunning()) {
+            if (outer.isRunning()) {
                 GRAPH.computeIfAbsent(outer, scope -> new LinkedHashSet<>()).add(this);
             }
         }
@@ -109,32 +88,29 @@ final class NestedUpdate {
     private void failIfStuck(AtomicBoolean isQueued) {
         synchronized (GRAPH) {
             // It leaves the graph first, so that the others in the cycle go on.
-            if (isQueued.get() && waitsFor(outer, false, new HashSet<>()) && end() && isQueued.getAndSet(false)) {
+            if (isQueued.get() && waitsFor(outer, new HashSet<>()) && end() && isQueued.getAndSet(false)) {
                 log.warn(
                         "An update of map '{}' fails, because the update function that started it appears to wait for it in a deadlock",
                         LogSanitizer.sanitize(name));
-                throw deadlock(" for more than " + MAX_WAIT.toSeconds()
-                        + " s. The likely cause is that it is nested in an update function that waits for it");
+                throw new IllegalStateException("Cannot wait for an update of map '" + name + "' for more than "
+                        + MAX_WAIT.toSeconds()
+                        + " s. The likely cause is that it is nested in an update function that waits for it."
+                        + " Chain the updates with then or flatMap instead");
             }
         }
     }
 
-    /** Returns whether this update is awaited, and queued behind a function or behind one that waits for it in turn. */
-    private boolean waitsFor(UpdateScope function, boolean certainly, Set<UpdateScope> visited) {
-        return (certainly ? isBlocking : mayBeAwaited())
-                && (isBehind(function, certainly)
+    /** Returns whether this update may be awaited, and is queued behind a function or behind one that waits for it in turn. */
+    private boolean waitsFor(UpdateScope function, Set<UpdateScope> visited) {
+        return outer.isWaiting()
+                && (isBehind(function)
                         || GRAPH.entrySet().stream()
-                                .filter(entry -> isBehind(entry.getKey(), certainly) && visited.add(entry.getKey()))
+                                .filter(entry -> isBehind(entry.getKey()) && visited.add(entry.getKey()))
                                 .flatMap(entry -> entry.getValue().stream())
-                                .anyMatch(nested -> nested.waitsFor(function, certainly, visited)));
+                                .anyMatch(nested -> nested.waitsFor(function, visited)));
     }
 
-    private boolean isBehind(UpdateScope function, boolean certainly) {
-        return function.updates(store, key) || (!certainly && function.holdsSerialLane(store));
-    }
-
-    private IllegalStateException deadlock(String cause) {
-        return new IllegalStateException("Cannot wait for an update of map '" + name + "'" + cause
-                + ". Chain the updates with then or flatMap instead");
+    private boolean isBehind(UpdateScope function) {
+        return function.updates(store, key) || function.holdsSerialLane(store);
     }
 }

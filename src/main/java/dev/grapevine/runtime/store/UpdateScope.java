@@ -1,7 +1,6 @@
 package dev.grapevine.runtime.store;
 
 import dev.grapevine.bytes.Bytes;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -45,10 +44,11 @@ final class UpdateScope {
         return runner != null;
     }
 
-    /** Returns whether the function waits for a future, a latch or the like. The JVM does not show for what. */
-    boolean isParked() {
+    /** Returns whether the function waits for a future, a latch or the like, or sleeps to poll. The JVM does not show for what. */
+    boolean isWaiting() {
         Thread thread = runner;
-        return thread != null && LockSupport.getBlocker(thread) != null;
+        Thread.State state = thread == null ? null : thread.getState();
+        return state == Thread.State.WAITING || state == Thread.State.TIMED_WAITING;
     }
 
     boolean updates(WriteSequencer target, Bytes updated) {
@@ -91,7 +91,7 @@ final class UpdateScope {
             }
             hasWrittenOwnKey = true;
         }
-        if (nesting != null && nesting.mayBeAwaited()) {
+        if (nesting != null && nesting.outer.isWaiting()) {
             nesting.outer.checkWrite(name, target, written);
         }
     }
