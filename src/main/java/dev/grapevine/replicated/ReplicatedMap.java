@@ -47,8 +47,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @return the value, or null if there is none. Without {@link #withStrictReads()}, also null if the codec cannot
      *     decode it
      */
-    @Nullable
-    V get(K key);
+    @Nullable V get(K key);
 
     /**
      * Reads a key, and sees every write that has completed through {@link #withReadYourWrites()} on any ready member.

@@ -4,7 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
-import dev.grapevine.internal.InternalNames;
+import dev.grapevine.internal.Trait;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.NotConfirmedException;
@@ -326,7 +326,7 @@ final class StoreWriter {
 
     /** A member writes only its own presence entries, and the library's stores have their own rules for starting. */
     private boolean awaitsSync() {
-        return type != StoreType.PRESENCE && !InternalNames.isInternal(name);
+        return type != StoreType.PRESENCE && !Trait.INTERNAL.appliesToStore(name);
     }
 
     int maxEntryBytes() {
