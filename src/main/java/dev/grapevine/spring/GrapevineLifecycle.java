@@ -106,12 +106,22 @@ public final class GrapevineLifecycle implements SmartLifecycle {
     /**
      * Creates a lifecycle for a component that runs while the node can carry messages. It starts immediately after the
      * port is bound, and stops immediately before the node drains.
+     *
+     * @param name the name used in log messages
+     * @param starting starts the component
+     * @param stopping stops the component
+     * @return the lifecycle
      */
     public static GrapevineLifecycle companion(String name, Mono<Void> starting, Mono<Void> stopping) {
         return new GrapevineLifecycle(name, TRANSPORT_PHASE + 1, starting, stopping, false);
     }
 
-    /** Decorates the start and stop steps: a simulated node makes no progress unless they advance virtual time. */
+    /**
+     * Decorates the start and stop steps: a simulated node makes no progress unless they advance virtual time.
+     *
+     * @param passing turns a step into one that advances time until the step completes
+     * @return a lifecycle with the same phase
+     */
     public GrapevineLifecycle waiting(UnaryOperator<Mono<Void>> passing) {
         return new GrapevineLifecycle(name, phase, passing.apply(starting), passing.apply(stopping), blocks);
     }
