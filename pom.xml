@@ -1100,6 +1100,7 @@
             <exclude>dev/grapevine/protocol/step/CallCommand.java</exclude>
             <exclude>dev/grapevine/protocol/step/CallEvent.java</exclude>
             <exclude>dev/grapevine/protocol/step/Effect.java</exclude>
+            <exclude>dev/grapevine/protocol/step/Filling.java</exclude>
             <exclude>dev/grapevine/protocol/step/Input.java</exclude>
             <exclude>dev/grapevine/protocol/step/JobPolicy.java</exclude>
             <exclude>dev/grapevine/protocol/step/JournalEntry.java</exclude>

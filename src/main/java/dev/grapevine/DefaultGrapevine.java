@@ -15,8 +15,6 @@ import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.membership.Quorum;
 import dev.grapevine.observe.GrapevineTracing;
-import dev.grapevine.observe.NodeState;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.queue.QueueAdmin;
@@ -37,7 +35,7 @@ import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
 import dev.grapevine.replicated.StoreStats;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.runtime.call.CallRuntime;
 import dev.grapevine.runtime.lease.LeaseRuntime;
 import dev.grapevine.runtime.limit.BucketRuntime;
@@ -61,7 +59,6 @@ import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.runtime.topic.PatternView;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
-import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.TopicPattern;
 import java.nio.file.Path;
@@ -141,9 +138,9 @@ final class DefaultGrapevine implements Grapevine {
     }
 
     private Mono<Void> synced() {
-        return views.filling()
+        return views.initialSync()
                 .changes(config.environment().lifecycle())
-                .filter(Filling::isReady)
+                .filter(InitialSync::isReady)
                 .next()
                 .switchIfEmpty(Mono.error(StoppedErrors::create))
                 .then();
@@ -151,13 +148,7 @@ final class DefaultGrapevine implements Grapevine {
 
     @Override
     public InitialSync initialSync() {
-        return views.initialSync();
-    }
-
-    @Override
-    @Deprecated
-    public Filling currentFilling() {
-        return views.filling().get();
+        return views.initialSync().get();
     }
 
     @Override
@@ -186,9 +177,14 @@ final class DefaultGrapevine implements Grapevine {
     }
 
     @Override
-    @Deprecated
-    public NodeState state() {
-        return status.state();
+    public JoinState currentState() {
+        return switch (status.phase()) {
+            case NEW -> JoinState.NEW;
+            case BOUND -> JoinState.BOUND;
+            case JOINED -> views.joinState().find().orElse(JoinState.JOINING);
+            case LEAVING, LEFT, DRAINING, HANDING_OVER -> JoinState.LEFT;
+            case STOPPED -> JoinState.STOPPED;
+        };
     }
 
     @Override
@@ -278,21 +274,22 @@ final class DefaultGrapevine implements Grapevine {
     }
 
     @Override
-    @Deprecated
-    public Optional<JoinState> currentJoinState() {
-        return views.joinState().find();
-    }
-
-    @Override
     public Flux<MembershipEvent> membership() {
         return views.members().events(delivery);
     }
 
     @Override
-    @Deprecated
-    public <T> Topic<T> topic(String name, Codec<T> codec, Order order) {
-        Topic<T> topic = handles.topic(name, codec, order == Order.CAUSAL);
-        return Trait.INTERNAL.appliesToTopic(name) ? topic : TracedTopic.of(topic, tracing);
+    public <T> Topic<T> topic(String name, Codec<T> codec) {
+        return traced(handles.topic(name, codec, false));
+    }
+
+    @Override
+    public <T> Topic<T> causalTopic(String name, Codec<T> codec) {
+        return traced(handles.topic(name, codec, true));
+    }
+
+    private <T> Topic<T> traced(Topic<T> topic) {
+        return Trait.INTERNAL.appliesToTopic(topic.name()) ? topic : TracedTopic.of(topic, tracing);
     }
 
     @Override
@@ -301,8 +298,7 @@ final class DefaultGrapevine implements Grapevine {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // the released return type
-    public <Q, R> Service<Q, R> service(String name, Codec<Q> requests, Codec<R> replies) {
+    public <Q, R> RequestService<Q, R> service(String name, Codec<Q> requests, Codec<R> replies) {
         HandleRegistry.checkName("service", name);
         return calls.service(
                 name, requests, replies, Trait.INTERNAL.appliesToService(name) ? GrapevineTracing.NONE : tracing);
@@ -423,6 +419,6 @@ final class DefaultGrapevine implements Grapevine {
 
     @Override
     public String toString() {
-        return "Grapevine[" + config.cluster() + " " + status.state() + "]";
+        return "Grapevine[" + config.cluster() + " " + currentState() + "]";
     }
 }

@@ -12,8 +12,6 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.membership.Quorum;
-import dev.grapevine.observe.NodeState;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.queue.QueueAdmin;
@@ -35,11 +33,9 @@ import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
 import dev.grapevine.replicated.StoreStats;
 import dev.grapevine.request.RequestService;
-import dev.grapevine.request.Service;
 import dev.grapevine.runtime.node.NodeCloser;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
-import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.TopicPattern;
 import java.nio.file.Path;
@@ -126,24 +122,10 @@ public interface Grapevine extends AutoCloseable {
      *     {@link #initialSync()}. It never completes before {@link #join()}, and fails with
      *     {@link IllegalStateException} if the node stops first
      */
-    default Mono<Void> ready() {
-        return Mono.empty();
-    }
+    Mono<Void> ready();
 
     /** {@return the progress of the initial sync of replicated maps, whose stage is {@code SEEKING} before {@link #join()}} */
-    default InitialSync initialSync() {
-        return InitialSync.from(currentFilling());
-    }
-
-    /**
-     * {@return the progress of the initial sync of replicated maps, or {@link Filling#SEEKING} before {@link #join()}}
-     *
-     * @deprecated use {@link #initialSync()}
-     */
-    @Deprecated(since = "0.4.0")
-    default Filling currentFilling() {
-        return Filling.FILLED;
-    }
+    InitialSync initialSync();
 
     /**
      * Binds the port without joining the cluster. This method is idempotent.
@@ -196,9 +178,7 @@ public interface Grapevine extends AutoCloseable {
      *
      * @return a {@code Mono} that completes when the handlers and calls have ended, or have been cancelled at the timeout
      */
-    default Mono<Void> drain() {
-        return Mono.empty();
-    }
+    Mono<Void> drain();
 
     /**
      * Stops the node: {@linkplain #leave() leaves} the cluster, {@linkplain #drain() drains} its requests, jobs and subscribers, hands
@@ -249,16 +229,7 @@ public interface Grapevine extends AutoCloseable {
      *
      * @return the current state
      */
-    @SuppressWarnings("deprecation") // derived from the deprecated methods, which every implementation has
-    default JoinState currentState() {
-        return switch (state()) {
-            case NEW -> JoinState.NEW;
-            case BOUND -> JoinState.BOUND;
-            case JOINED -> currentJoinState().orElse(JoinState.JOINING);
-            case LEFT -> JoinState.LEFT;
-            case STOPPED -> JoinState.STOPPED;
-        };
-    }
+    JoinState currentState();
 
     /**
      * Streams the lifecycle state of this node, from {@link #join()} to {@link JoinState#LEFT}.
@@ -266,24 +237,6 @@ public interface Grapevine extends AutoCloseable {
      * @return the current state, followed by each change
      */
     Flux<JoinState> joinState();
-
-    /**
-     * Returns the lifecycle state of this node, without indicating whether it has found peers.
-     *
-     * @return a coarser form of {@link #currentState()}
-     * @deprecated use {@link #currentState()}, which reports both
-     */
-    @Deprecated(since = "0.2.0")
-    NodeState state();
-
-    /**
-     * Returns whether this node has found peers, without indicating whether it is bound or stopped.
-     *
-     * @return the latest element of {@link #joinState()}, or empty before {@link #join()}
-     * @deprecated use {@link #currentState()}, which reports both
-     */
-    @Deprecated(since = "0.2.0")
-    Optional<JoinState> currentJoinState();
 
     /**
      * Returns the local member as its peers see it.
@@ -340,9 +293,7 @@ public interface Grapevine extends AutoCloseable {
     NodeHealth currentHealth();
 
     /** {@return the state, round trip and backlog of the link to each peer, at most about a second old} */
-    default List<LinkStatus> links() {
-        return List.of();
-    }
+    List<LinkStatus> links();
 
     /**
      * {@return the number of other members that this node can call at the same time} It is a little below
@@ -359,9 +310,7 @@ public interface Grapevine extends AutoCloseable {
      *   <li>Cache evictions do not wait. Read-your-writes and backpressure wait only for linked members.
      * </ul>
      */
-    default int maxLinks() {
-        return Integer.MAX_VALUE;
-    }
+    int maxLinks();
 
     /**
      * Streams the adaptive rates of gossip and topic repair, with the reasons for them. {@link Tuning#explanation()}
@@ -376,16 +325,12 @@ public interface Grapevine extends AutoCloseable {
      *
      * @return a hot stream of comparisons; a subscriber that falls more than 1,024 behind loses the oldest
      */
-    default Flux<Comparison> comparisons() {
-        return Flux.empty();
-    }
+    Flux<Comparison> comparisons();
 
     /**
      * {@return the latest comparison of each map with each current peer, at most 4,096, ordered from oldest to newest}
      */
-    default List<Comparison> latestComparisons() {
-        return List.of();
-    }
+    List<Comparison> latestComparisons();
 
     /**
      * Streams whether a majority of the {@linkplain GrapevineBuilder#expectedMembers expected members} is present.
@@ -393,9 +338,7 @@ public interface Grapevine extends AutoCloseable {
      * @return the current quorum state, followed by each change
      * @throws IllegalStateException if {@code expectedMembers} is not set
      */
-    default Flux<Quorum> quorum() {
-        throw new IllegalStateException("Cannot compute a majority: expectedMembers is not set");
-    }
+    Flux<Quorum> quorum();
 
     /**
      * Returns whether a majority of the expected members is present.
@@ -403,9 +346,7 @@ public interface Grapevine extends AutoCloseable {
      * @return the latest element of {@link #quorum()}
      * @throws IllegalStateException if {@code expectedMembers} is not set
      */
-    default Quorum currentQuorum() {
-        throw new IllegalStateException("Cannot compute a majority: expectedMembers is not set");
-    }
+    Quorum currentQuorum();
 
     /**
      * Declares that the members which were killed will not return, so that they no longer count toward a majority.
@@ -434,14 +375,10 @@ public interface Grapevine extends AutoCloseable {
      *
      * @return the number of members retired, emitted once this node is ready
      */
-    default Mono<Integer> retireAbsentMembers() {
-        return Mono.error(new UnsupportedOperationException("retireAbsentMembers"));
-    }
+    Mono<Integer> retireAbsentMembers();
 
     /** {@return the status of this node's storage, or empty if it has none or is not bound yet} */
-    default Optional<StorageStatus> currentStorage() {
-        return Optional.empty();
-    }
+    Optional<StorageStatus> currentStorage();
 
     /**
      * Writes the maps, the other data types and the enqueued jobs to a new directory, from which a node can start as from
@@ -459,14 +396,10 @@ public interface Grapevine extends AutoCloseable {
      *     dev.grapevine.storage.StorageException} if the directory is refused or cannot be written, and with an {@link
      *     IllegalStateException} if this node has stopped or is writing another backup
      */
-    default Mono<Void> backup(Path directory) {
-        return Mono.error(new UnsupportedOperationException(getClass().getName() + " does not support backups"));
-    }
+    Mono<Void> backup(Path directory);
 
     /** {@return the TLS status of this node's links, or empty if TLS is disabled or the node is not bound yet} */
-    default Optional<TlsStatus> currentTls() {
-        return Optional.empty();
-    }
+    Optional<TlsStatus> currentTls();
 
     /**
      * Opens a topic with per-publisher FIFO order.
@@ -478,10 +411,7 @@ public interface Grapevine extends AutoCloseable {
      * @throws IllegalArgumentException if the name is blank or too long, or the topic is already open on this node with
      *     a different codec or order
      */
-    @SuppressWarnings("deprecation") // every implementation has the deprecated overload
-    default <T> Topic<T> topic(String name, Codec<T> codec) {
-        return topic(name, codec, Order.PUBLISHER);
-    }
+    <T> Topic<T> topic(String name, Codec<T> codec);
 
     /**
      * Opens a topic with causal order: a message is never delivered before the messages that its publisher had
@@ -500,23 +430,7 @@ public interface Grapevine extends AutoCloseable {
      * @param <T> the value type
      * @return the topic, as for {@link #topic(String, Codec)}
      */
-    @SuppressWarnings("deprecation") // every implementation has the deprecated overload
-    default <T> Topic<T> causalTopic(String name, Codec<T> codec) {
-        return topic(name, codec, Order.CAUSAL);
-    }
-
-    /**
-     * Opens a topic with the given delivery order.
-     *
-     * @param name the topic name, 1 to 128 characters
-     * @param codec the codec for the values
-     * @param order the delivery order
-     * @param <T> the value type
-     * @return the topic, as for {@link #topic(String, Codec)}
-     * @deprecated use {@link #topic(String, Codec)} or {@link #causalTopic}, which need no {@link Order}
-     */
-    @Deprecated(since = "0.2.0")
-    <T> Topic<T> topic(String name, Codec<T> codec, Order order);
+    <T> Topic<T> causalTopic(String name, Codec<T> codec);
 
     /**
      * Selects the topics whose names match a pattern, to subscribe to all of them.
@@ -528,9 +442,7 @@ public interface Grapevine extends AutoCloseable {
      * @return the matching topics, including those that are first used later
      * @throws IllegalArgumentException if the pattern is malformed
      */
-    default <T> TopicPattern<T> matching(String pattern, Codec<T> codec) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support topic patterns");
-    }
+    <T> TopicPattern<T> matching(String pattern, Codec<T> codec);
 
     /**
      * Opens a request/reply service, to serve it or to call it.
@@ -540,13 +452,10 @@ public interface Grapevine extends AutoCloseable {
      * @param replies the codec for the replies
      * @param <Q> the request type
      * @param <R> the reply type
-     * @return the service; declare it as a {@link RequestService}
+     * @return the service
      * @throws IllegalArgumentException if the name is blank or too long
      */
-    @SuppressWarnings("deprecation") // the released return type
-    default <Q, R> Service<Q, R> service(String name, Codec<Q> requests, Codec<R> replies) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support services");
-    }
+    <Q, R> RequestService<Q, R> service(String name, Codec<Q> requests, Codec<R> replies);
 
     /**
      * Opens a work queue with the {@linkplain QueueOptions#defaults() default options}.
@@ -571,9 +480,7 @@ public interface Grapevine extends AutoCloseable {
      * @throws IllegalArgumentException if the name is blank or too long, or the queue is already open on this node with
      *     a different codec
      */
-    default <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support work queues");
-    }
+    <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options);
 
     /**
      * Opens the leases, for a leader, locks and run-once schedules. Use the same rule on all members.
@@ -584,9 +491,7 @@ public interface Grapevine extends AutoCloseable {
      * @throws IllegalArgumentException for any other rule
      * @throws IllegalStateException for a majority, if {@code expectedMembers} is not set
      */
-    default Leases leases(Replicas rule) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support leases");
-    }
+    Leases leases(Replicas rule);
 
     /**
      * Opens a rate limiter. Open it when the application starts: only members that have opened one hold buckets.
@@ -597,9 +502,7 @@ public interface Grapevine extends AutoCloseable {
      * @return the limiter
      * @throws IllegalArgumentException if the name is blank or too long
      */
-    default RateLimiter rateLimiter(String name, RateLimit limit) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support rate limits");
-    }
+    RateLimiter rateLimiter(String name, RateLimit limit);
 
     /**
      * Opens the store of an adapter for a rate-limiting library.
@@ -609,9 +512,7 @@ public interface Grapevine extends AutoCloseable {
      * @return the store
      * @throws IllegalArgumentException if the name is empty or too long
      */
-    default BucketStore bucketStore(String name, BucketStore.Operation operation) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support rate limits");
-    }
+    BucketStore bucketStore(String name, BucketStore.Operation operation);
 
     /**
      * Lists the locks and leaders of the whole cluster. It scans this member's replica on the calling thread, and may
@@ -619,9 +520,7 @@ public interface Grapevine extends AutoCloseable {
      *
      * @return the held leases, oldest first
      */
-    default List<HeldLease> heldLeases() {
-        return List.of();
-    }
+    List<HeldLease> heldLeases();
 
     /**
      * Returns a handle that lists and repairs a queue's enqueued jobs, whether or not this member has opened the queue.
@@ -630,14 +529,10 @@ public interface Grapevine extends AutoCloseable {
      * @return the handle
      * @throws IllegalArgumentException if the name is invalid
      */
-    default QueueAdmin queueAdmin(String name) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support work queues");
-    }
+    QueueAdmin queueAdmin(String name);
 
     /** {@return the counts of each queue that holds enqueued jobs or dead letters, open here or not, sorted by name} */
-    default List<QueueStats> queueStats() {
-        return List.of();
-    }
+    List<QueueStats> queueStats();
 
     /**
      * Lists the maps and other data types of which this member holds entries, whether or not it has opened them. The
@@ -645,9 +540,7 @@ public interface Grapevine extends AutoCloseable {
      *
      * @return the stores, sorted by name
      */
-    default List<StoreStats> storeStats() {
-        return List.of();
-    }
+    List<StoreStats> storeStats();
 
     /**
      * Removes all entries of a map or another data type from the cluster, without opening it. Waits until the node is
@@ -662,10 +555,7 @@ public interface Grapevine extends AutoCloseable {
      *     fails with an {@link IllegalArgumentException} for an internal store, and for a presence, whose entries belong
      *     to their members
      */
-    default Mono<Boolean> dropStore(String name) {
-        return Mono.error(
-                new UnsupportedOperationException(getClass().getName() + " does not support dropping stores"));
-    }
+    Mono<Boolean> dropStore(String name);
 
     /**
      * Opens a replicated map with string keys.
@@ -703,9 +593,7 @@ public interface Grapevine extends AutoCloseable {
      * @param <V> the value type
      * @return the map
      */
-    default <K, V> ReplicatedMap<K, V> map(String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support maps with options");
-    }
+    <K, V> ReplicatedMap<K, V> map(String name, Codec<K> keys, Codec<V> values, MapOptions<V> options);
 
     /**
      * Opens a replicated set.
@@ -715,9 +603,7 @@ public interface Grapevine extends AutoCloseable {
      * @param <E> the element type
      * @return the set
      */
-    default <E> ReplicatedSet<E> set(String name, Codec<E> elements) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support sets");
-    }
+    <E> ReplicatedSet<E> set(String name, Codec<E> elements);
 
     /**
      * Opens a replicated flag.
@@ -725,9 +611,7 @@ public interface Grapevine extends AutoCloseable {
      * @param name the name, as for {@link #map(String, Codec, Codec)}
      * @return the flag
      */
-    default ReplicatedFlag flag(String name) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support flags");
-    }
+    ReplicatedFlag flag(String name);
 
     /**
      * Opens a replicated counter.
@@ -735,9 +619,7 @@ public interface Grapevine extends AutoCloseable {
      * @param name the name, as for {@link #map(String, Codec, Codec)}
      * @return the counter
      */
-    default ReplicatedCounter counter(String name) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support counters");
-    }
+    ReplicatedCounter counter(String name);
 
     /**
      * Opens an atomic map with string keys, as {@link #atomicMap(String, Codec, Codec, Replicas, AtomicMapOptions)} does.
@@ -801,10 +683,8 @@ public interface Grapevine extends AutoCloseable {
      * @throws IllegalStateException for a majority, if {@code expectedMembers} is not set
      * @since 0.9.0
      */
-    default <K, V> AtomicMap<K, V> atomicMap(
-            String name, Codec<K> keys, Codec<V> values, Replicas rule, AtomicMapOptions options) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support atomic maps");
-    }
+    <K, V> AtomicMap<K, V> atomicMap(
+            String name, Codec<K> keys, Codec<V> values, Replicas rule, AtomicMapOptions options);
 
     /**
      * Opens a group of expiring counters, identified by key and held in one store.
@@ -815,9 +695,7 @@ public interface Grapevine extends AutoCloseable {
      * @param <K> the key type
      * @return the counters
      */
-    default <K> KeyedCounters<K> counters(String name, Codec<K> keys, Duration timeToLive) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support keyed counters");
-    }
+    <K> KeyedCounters<K> counters(String name, Codec<K> keys, Duration timeToLive);
 
     /**
      * Opens a multi-value register, which exposes all values that were set concurrently.
@@ -827,9 +705,7 @@ public interface Grapevine extends AutoCloseable {
      * @param <V> the value type
      * @return the register
      */
-    default <V> ReplicatedRegister<V> register(String name, Codec<V> values) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support registers");
-    }
+    <V> ReplicatedRegister<V> register(String name, Codec<V> values);
 
     /**
      * Opens a presence, whose entries exist only while the member that added them is in the cluster.
@@ -841,7 +717,5 @@ public interface Grapevine extends AutoCloseable {
      * @param <V> the value type
      * @return the presence
      */
-    default <K, V> Presence<K, V> presence(String name, Codec<K> keys, Codec<V> values) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support presences");
-    }
+    <K, V> Presence<K, V> presence(String name, Codec<K> keys, Codec<V> values);
 }

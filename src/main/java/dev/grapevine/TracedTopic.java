@@ -5,19 +5,16 @@ import dev.grapevine.header.Headers;
 import dev.grapevine.observe.Destination;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.observe.TraceSpan;
-import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Envelope;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
-import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.ReplayStart;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
-import dev.grapevine.topic.UndecodableHandler;
 import dev.grapevine.topic.Unhandled;
 import java.util.Objects;
 import java.util.function.BiFunction;
@@ -138,37 +135,13 @@ record TracedTopic<T>(Topic<T> topic, GrapevineTracing tracing, Function<T, Enve
     }
 
     @Override
-    @Deprecated
-    public Flux<Message<T>> messages(int buffer, Overflow overflow) {
-        return topic.messages(buffer, overflow);
-    }
-
-    @Override
     public Flux<Delivery<T>> deliveries() {
         return topic.deliveries();
     }
 
     @Override
-    @Deprecated
-    public Flux<Delivery<T>> deliveries(int buffer, Overflow overflow) {
-        return topic.deliveries(buffer, overflow);
-    }
-
-    @Override
-    @Deprecated
-    public Flux<Delivery<T>> deliveries(int buffer, Overflow overflow, UndecodableHandler handler) {
-        return topic.deliveries(buffer, overflow, handler);
-    }
-
-    @Override
     public Flux<Acknowledgeable<T>> acknowledgeable() {
         return topic.acknowledgeable();
-    }
-
-    @Override
-    @Deprecated
-    public Flux<Acknowledgeable<T>> acknowledgeable(AcknowledgeOptions options) {
-        return topic.acknowledgeable(options);
     }
 
     @Override

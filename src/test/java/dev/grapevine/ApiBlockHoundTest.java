@@ -27,7 +27,6 @@ import dev.grapevine.limit.RateLimitExceededException;
 import dev.grapevine.limit.RateLimiter;
 import dev.grapevine.limit.RateLimiter.Verdict;
 import dev.grapevine.membership.LinkStatus;
-import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.queue.DeadJob;
 import dev.grapevine.queue.DeadLetter;
@@ -58,9 +57,7 @@ import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.Request;
 import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Serving;
-import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
-import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.Start;
@@ -92,7 +89,6 @@ import reactor.core.scheduler.Schedulers;
 
 /** Calls the whole API from several non-blocking threads at once, because a lock blocks only under contention. */
 @NullMarked
-@SuppressWarnings("deprecation") // deprecated methods must not block either
 class ApiBlockHoundTest {
 
     private static final Set<String> DOCUMENTED_TO_BLOCK = Set.of("Grapevine.close()");
@@ -195,11 +191,9 @@ class ApiBlockHoundTest {
                 key -> node.join(),
                 key -> node.ready(),
                 emits(true, key -> node.initialSync().isReady()),
-                emits(key -> node.currentFilling()),
-                emits(key -> node.currentState()),
-                emits(key -> node.currentJoinState()),
+                emits(key -> node.initialSync()),
                 emits(JoinState.JOINED, key -> node.joinState()),
-                emits(NodeState.JOINED, key -> node.state()));
+                emits(JoinState.JOINED, key -> node.currentState()));
         cluster.contend(key -> node.leave().then(node.drain()).then(node.stop()));
         assertThat(node.currentState()).isEqualTo(JoinState.STOPPED);
     }
@@ -223,7 +217,7 @@ class ApiBlockHoundTest {
                 key -> topic.withCodec(TEXT).publish(key),
                 key -> topic.publishAll(Flux.just(key, key)),
                 key -> topic.publishAll(Flux.just(key, key), Priority.NORMAL),
-                key -> node.topic(key, TEXT, Order.PUBLISHER).publish(key),
+                key -> node.topic(key, TEXT).publish(key),
                 key -> node.causalTopic("causal", TEXT).publish(key));
         Await.until("a message arrives", () -> received.get() > 0);
     }
@@ -240,9 +234,18 @@ class ApiBlockHoundTest {
             cluster.contend(
                     emits(key -> topic.messages()),
                     emits(key -> topic.with(options).deliveries()),
-                    emits(key -> topic.from(Start.RETAINED).messages(16, Overflow.DROP_OLDEST)),
-                    emits(key -> topic.deliverOn(Schedulers.parallel()).deliveries(16, Overflow.DROP_OLDEST)),
-                    emits(key -> topic.envelopes().deliveries(16, Overflow.DROP_OLDEST, (message, error) -> {})),
+                    emits(key -> topic.with(SubscriberOptions.defaults()
+                                    .withStart(Start.RETAINED)
+                                    .withBuffer(16, Overflow.DROP_OLDEST))
+                            .messages()),
+                    emits(key -> topic.with(SubscriberOptions.defaults().withBuffer(16, Overflow.DROP_OLDEST))
+                            .deliverOn(Schedulers.parallel())
+                            .deliveries()),
+                    emits(key -> topic.envelopes()
+                            .with(SubscriberOptions.defaults()
+                                    .withBuffer(16, Overflow.DROP_OLDEST)
+                                    .withUndecodable((message, error) -> {}))
+                            .deliveries()),
                     emits(key -> topic.replay(start -> {})),
                     handles(done -> topic.replay(start -> {}, () -> done.subscribe())),
                     emits("t.*", key -> cluster.node().matching("t.*", TEXT).pattern()),
@@ -255,8 +258,7 @@ class ApiBlockHoundTest {
                     handles(done -> pattern.handleWithHeaders((message, headers) -> done)),
                     emits(key -> topic.acknowledgeable().map(each -> List.of(each.delivery(), each.attempt()))),
                     emits(true, key -> topic.acknowledgeable().map(Acknowledgeable::giveUp)),
-                    emits(true, key -> topic.acknowledgeable(AcknowledgeOptions.DEFAULT)
-                            .map(Acknowledgeable::reject)),
+                    emits(true, key -> topic.acknowledgeable().map(Acknowledgeable::reject)),
                     emits(true, key -> pattern.acknowledgeable().map(Acknowledgeable::acknowledge)));
         } finally {
             feed.dispose();
@@ -440,7 +442,6 @@ class ApiBlockHoundTest {
                 emits(key -> map.watch()),
                 emits(key -> map.watchKey("k")),
                 emits(key -> map.watchStartingWith("k")),
-                emits(key -> map.snapshotThenChanges()),
                 key -> map.put(key, "v").then(map.remove(key)));
     }
 

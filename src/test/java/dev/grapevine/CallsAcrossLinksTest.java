@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.queue.WorkQueue;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.tls.Certificates;
 import dev.grapevine.tls.Tls;
 import dev.grapevine.tls.TlsMaterial;
@@ -82,7 +82,7 @@ class CallsAcrossLinksTest extends SecureNodes {
                     return reply(job.value());
                 })
                 .block(PATIENCE);
-        Service<String, String> service = service(from, name);
+        RequestService<String, String> service = service(from, name);
         Function<String, Mono<Void>> send =
                 job -> queue(from, name).send(job).doOnSubscribe(subscription -> jobsSent.incrementAndGet());
         return Mono.when(
@@ -119,7 +119,7 @@ class CallsAcrossLinksTest extends SecureNodes {
         return node.currentTls().orElseThrow().plainLinks();
     }
 
-    private static Service<String, String> service(Grapevine node, String name) {
+    private static RequestService<String, String> service(Grapevine node, String name) {
         return node.service(name, Codecs.utf8(), Codecs.utf8());
     }
 

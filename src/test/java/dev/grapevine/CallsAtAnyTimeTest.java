@@ -161,7 +161,7 @@ class CallsAtAnyTimeTest extends LoopbackNodes {
                 topic(node).deliveries(),
                 topic(node).acknowledgeable(),
                 topic(node).handle(message -> Mono.empty()),
-                topic(node).with(SubscriberOptions.DEFAULT).messages(),
+                topic(node).with(SubscriberOptions.defaults()).messages(),
                 topic(node).from(Start.RETAINED).messages(),
                 map(node).changes(),
                 map(node).majorityOnly().changes());

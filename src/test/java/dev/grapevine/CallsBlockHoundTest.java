@@ -7,7 +7,7 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.Answer;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Serving;
 import dev.grapevine.test.LoopbackCluster;
 import java.time.Duration;
@@ -77,7 +77,7 @@ class CallsBlockHoundTest {
         return Flux.range(0, CALLS).map(String::valueOf);
     }
 
-    private Service<String, String> service(int node) {
+    private RequestService<String, String> service(int node) {
         return cluster.node(node).service("s", Codecs.utf8(), Codecs.utf8());
     }
 

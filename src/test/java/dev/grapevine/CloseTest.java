@@ -182,7 +182,7 @@ class CloseTest {
         assertThatThrownBy(withStop(Mono.error(failure))::close).isSameAs(failure);
     }
 
-    /** Returns an implementation that predates {@code close()}, and so inherits it. */
+    /** Returns a node that has only {@code stop()} and the inherited {@code close()}. */
     private static Grapevine withStop(Mono<Void> stop) {
         return (Grapevine) Proxy.newProxyInstance(
                 Grapevine.class.getClassLoader(),

@@ -2,13 +2,11 @@ package dev.grapevine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.JoinState;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** {@code Grapevine.currentState()} beside its short forms. */
 @Tag("real-time")
 class CurrentStateTest {
 
@@ -25,11 +23,9 @@ class CurrentStateTest {
         node.join().block(PATIENCE);
         assertThat(node.joinState().blockFirst(PATIENCE)).isEqualTo(JoinState.ALONE);
         assertThat(node.currentState()).isEqualTo(JoinState.ALONE);
-        assertThat(node.state()).isEqualTo(NodeState.JOINED);
         node.leave().block(PATIENCE);
         assertThat(node.currentState()).isEqualTo(JoinState.LEFT);
         node.stop().block(PATIENCE);
         assertThat(node.currentState()).isEqualTo(JoinState.STOPPED);
-        assertThat(node.currentJoinState()).contains(JoinState.LEFT);
     }
 }

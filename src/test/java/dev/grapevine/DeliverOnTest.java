@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Message;
-import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Start;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.Set;
@@ -70,8 +69,12 @@ class DeliverOnTest {
     void onASchedulerOfTheSubscribersOwn() {
         Topic<String> there = topic.deliverOn(own);
         isGivenOn(there.messages(), "own-");
-        isGivenOn(there.deliveries(9, Overflow.ERROR), "own-");
-        isGivenOn(there.acknowledgeable(AcknowledgeOptions.DEFAULT), "own-");
+        isGivenOn(
+                topic.with(SubscriberOptions.defaults().withBuffer(9, Overflow.ERROR))
+                        .deliverOn(own)
+                        .deliveries(),
+                "own-");
+        isGivenOn(there.acknowledgeable(), "own-");
         isGivenOn(there.from(Start.RETAINED).messages(), "own-");
         isGivenOn(topic.from(Start.RETAINED).deliverOn(own).messages(), "own-");
         isGivenOn(there.deliverOn(Schedulers.immediate()).messages(), "grapevine-deliver");
@@ -167,8 +170,9 @@ class DeliverOnTest {
     void whoRequestsOnAnotherThreadIsGivenOneAtATimeAndAllOfThem() {
         Set<String> wrong = ConcurrentHashMap.newKeySet();
         AtomicInteger inside = new AtomicInteger();
-        Flux<String> given = topic.deliverOn(Schedulers.immediate())
-                .messages(10_000, Overflow.ERROR)
+        Flux<String> given = topic.with(SubscriberOptions.defaults().withBuffer(10_000, Overflow.ERROR))
+                .deliverOn(Schedulers.immediate())
+                .messages()
                 .map(Message::value)
                 .doOnNext(value -> {
                     if (inside.getAndIncrement() != 0) {
@@ -189,12 +193,14 @@ class DeliverOnTest {
     @Test
     void onTheNodesOwnThreadOthersAreAcknowledgedAndGivenWhatIsRetainedToo() {
         topic.publish("a").block(PATIENCE);
-        Topic<String> immediate = topic.deliverOn(Schedulers.immediate());
-        StepVerifier.create(immediate
-                        .from(Start.RETAINED)
-                        .acknowledgeable(AcknowledgeOptions.DEFAULT
+        StepVerifier.create(topic.with(SubscriberOptions.defaults()
                                 .withMaxUnacknowledged(1)
-                                .withRedelivery(Duration.ofMillis(1), 9, PATIENCE))
+                                .withBackoff(Duration.ofMillis(1), Duration.ofMillis(1))
+                                .withMaxAttempts(9)
+                                .withMaxRetryTime(PATIENCE))
+                        .deliverOn(Schedulers.immediate())
+                        .from(Start.RETAINED)
+                        .acknowledgeable()
                         .map(next -> {
                             boolean isAnswered = next.attempt() == 1 ? next.reject() : next.acknowledge();
                             return next.attempt() + " " + isAnswered;
@@ -242,7 +248,7 @@ class DeliverOnTest {
 
     @Test
     void aCausalTopicHasSubscribersElsewhereTooButStillNoneFromWhatIsRetained() {
-        Topic<String> causal = node.topic("c", Codecs.utf8(), Order.CAUSAL).deliverOn(own);
+        Topic<String> causal = node.causalTopic("c", Codecs.utf8()).deliverOn(own);
         StepVerifier.create(causal.messages().map(message -> thread()))
                 .then(() -> causal.publish("a").subscribe())
                 .assertNext(name -> assertThat(name).startsWith("own-"))

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.observe.GrapevineObserver;
-import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.replicated.MapChange;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.List;
@@ -46,7 +46,8 @@ class GrapevineBlockHoundTest {
                     Flux.range(0, 5000).map(i -> "v" + i).collectList().block();
             Mono<Void> publish = second.topic("t", Codecs.utf8()).publishAll(Flux.fromIterable(values));
             StepVerifier.create(first.topic("t", Codecs.utf8())
-                            .messages(10_000, Overflow.ERROR)
+                            .with(SubscriberOptions.defaults().withBuffer(10_000, Overflow.ERROR))
+                            .messages()
                             .map(Message::value)
                             .mergeWith(publish.then(Mono.empty()))
                             .take(values.size()))
@@ -62,7 +63,7 @@ class GrapevineBlockHoundTest {
         } finally {
             Flux.just(second, first).flatMap(Grapevine::stop).blockLast(PATIENCE);
         }
-        assertThat(List.of(first.state(), second.state())).containsOnly(NodeState.STOPPED);
+        assertThat(List.of(first.currentState(), second.currentState())).containsOnly(JoinState.STOPPED);
         assertThat(BlockingCalls.seenOn("grapevine-hound")).isEmpty();
     }
 
@@ -74,7 +75,8 @@ class GrapevineBlockHoundTest {
         try {
             for (Scheduler scheduler : List.of(Schedulers.parallel(), Schedulers.immediate())) {
                 StepVerifier.create(topic.deliverOn(scheduler)
-                                .messages(10_000, Overflow.ERROR)
+                                .with(SubscriberOptions.defaults().withBuffer(10_000, Overflow.ERROR))
+                                .messages()
                                 .take(5000))
                         .then(() -> topic.publishAll(Flux.range(0, 5000).map(i -> "v" + i))
                                 .subscribe())
@@ -102,7 +104,7 @@ class GrapevineBlockHoundTest {
             StepVerifier.create(node.membership().doOnNext(event -> sleep()))
                     .expectError()
                     .verify(PATIENCE);
-            assertThat(node.state()).isEqualTo(NodeState.JOINED);
+            assertThat(node.currentState()).isIn(JoinState.JOINING, JoinState.ALONE);
         } finally {
             node.stop().block(PATIENCE);
         }

@@ -8,7 +8,7 @@ import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.observe.GrapevineObserver;
-import dev.grapevine.observe.NodeState;
+import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.replicated.MapChange;
@@ -18,6 +18,7 @@ import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.SubscriberOverflowException;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
@@ -162,12 +163,14 @@ class GrapevineTest {
         AtomicLong received = new AtomicLong();
         cluster.node(2)
                 .topic("t", Codecs.bytes())
-                .messages(1 << 20, Overflow.DROP_OLDEST)
+                .with(SubscriberOptions.defaults().withBuffer(1 << 20, Overflow.DROP_OLDEST))
+                .messages()
                 .subscribe(message -> received.incrementAndGet());
         AtomicLong accountedFor = new AtomicLong();
         cluster.node(1)
                 .topic("t", Codecs.bytes())
-                .deliveries(1 << 20, Overflow.DROP_OLDEST)
+                .with(SubscriberOptions.defaults().withBuffer(1 << 20, Overflow.DROP_OLDEST))
+                .deliveries()
                 .subscribe(delivery -> accountedFor.addAndGet(delivery instanceof Gap<Bytes> gap ? gap.count() : 1));
         cluster.stall(1, Duration.ofSeconds(3));
         cluster.node(0)
@@ -184,7 +187,11 @@ class GrapevineTest {
     void aSlowSubscriberIsToldWhatItMissedAndHarmsNobodyElse() {
         List<String> quick = new ArrayList<>();
         topic(2).messages().map(Message::value).subscribe(quick::add);
-        StepVerifier.create(topic(1).deliveries(3, Overflow.DROP_OLDEST).map(GrapevineTest::tell), 0)
+        StepVerifier.create(
+                        topic(1).with(SubscriberOptions.defaults().withBuffer(3, Overflow.DROP_OLDEST))
+                                .deliveries()
+                                .map(GrapevineTest::tell),
+                        0)
                 .then(() ->
                         topic(0).publishAll(Flux.range(1, 10).map(i -> "v" + i)).subscribe())
                 .then(() -> cluster.advance(SECOND))
@@ -198,7 +205,11 @@ class GrapevineTest {
 
     @Test
     void aSubscriberThatChoseAnErrorGetsItAfterWhatWasBuffered() {
-        StepVerifier.create(topic(1).messages(2, Overflow.ERROR).map(Message::value), 0)
+        StepVerifier.create(
+                        topic(1).with(SubscriberOptions.defaults().withBuffer(2, Overflow.ERROR))
+                                .messages()
+                                .map(Message::value),
+                        0)
                 .then(() -> topic(0).publishAll(Flux.just("a", "b", "c")).subscribe())
                 .then(() -> cluster.advance(SECOND))
                 .thenRequest(10)
@@ -231,10 +242,11 @@ class GrapevineTest {
         List<String> reported = new ArrayList<>();
         Flux<String> deliveries = cluster.node(1)
                 .topic("t", picky)
-                .deliveries(
-                        9,
-                        Overflow.ERROR,
-                        (message, error) -> reported.add(message.value().utf8() + ": " + error))
+                .with(SubscriberOptions.defaults()
+                        .withBuffer(9, Overflow.ERROR)
+                        .withUndecodable(
+                                (message, error) -> reported.add(message.value().utf8() + ": " + error)))
+                .deliveries()
                 .map(GrapevineTest::tell);
         StepVerifier.create(deliveries)
                 .then(() -> topic(0).publishAll(Flux.just("a", "bad", "b")).subscribe())
@@ -352,7 +364,7 @@ class GrapevineTest {
                 .expectNext(MembershipEvent.Type.SUSPECTED, MembershipEvent.Type.DIED)
                 .verifyComplete();
         assertThat(seen).containsExactly("last words");
-        assertThat(cluster.node(2).state()).isEqualTo(NodeState.LEFT);
+        assertThat(cluster.node(2).currentState()).isEqualTo(JoinState.LEFT);
     }
 
     @Test
@@ -367,7 +379,7 @@ class GrapevineTest {
                 .then(() -> cluster.node(0).stop().subscribe())
                 .then(() -> cluster.advance(Duration.ofSeconds(3)))
                 .verifyComplete();
-        assertThat(cluster.node(0).state()).isEqualTo(NodeState.STOPPED);
+        assertThat(cluster.node(0).currentState()).isEqualTo(JoinState.STOPPED);
         StepVerifier.create(topic.publish("late"))
                 .then(() -> cluster.advance(SECOND))
                 .verifyError(IllegalStateException.class);

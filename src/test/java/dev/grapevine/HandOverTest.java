@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.observe.GrapevineObserver;
-import dev.grapevine.observe.NodeState;
+import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.SystemEnvironment;
@@ -63,7 +63,7 @@ class HandOverTest extends LoopbackNodes {
         old.start().block(PATIENCE);
         fill(old, MANY, 100);
         Grapevine next = replacementOf(old);
-        assertThat(next.currentFilling().isReady()).isTrue();
+        assertThat(next.initialSync().isReady()).isTrue();
         assertThat(held(next)).isEqualTo(MANY);
     }
 
@@ -149,7 +149,7 @@ class HandOverTest extends LoopbackNodes {
         map(failing).put("k", "v").block(PATIENCE);
         StepVerifier.create(failing.stop())
                 .expectSubscription()
-                .then(() -> until(() -> failing.state() == NodeState.LEFT))
+                .then(() -> until(() -> failing.currentState() == JoinState.LEFT))
                 .then(() -> broken.set(true))
                 .expectComplete()
                 .verify(SILENCE); // else the hand-over goes on until the link of the peer is given up
@@ -206,7 +206,7 @@ class HandOverTest extends LoopbackNodes {
         }
         cluster.advance(Duration.ofMillis(10));
         cluster.stop(0);
-        assertThat(cluster.runUntil(() -> cluster.node(0).state() == NodeState.STOPPED, Duration.ofSeconds(30)))
+        assertThat(cluster.runUntil(() -> cluster.node(0).currentState() == JoinState.STOPPED, Duration.ofSeconds(30)))
                 .isTrue();
         assertThat(left).containsExactly(3L);
     }
@@ -218,7 +218,7 @@ class HandOverTest extends LoopbackNodes {
         map(cluster.node(0)).put("k", "v").subscribe();
         cluster.advance(Duration.ofMillis(10));
         cluster.stop(0);
-        assertThat(cluster.runUntil(() -> cluster.node(0).state() == NodeState.STOPPED, Duration.ofMillis(200)))
+        assertThat(cluster.runUntil(() -> cluster.node(0).currentState() == JoinState.STOPPED, Duration.ofMillis(200)))
                 .isTrue();
     }
 }

@@ -10,6 +10,7 @@ import dev.grapevine.tls.Tls;
 import dev.grapevine.tls.TlsMaterial;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
@@ -79,7 +80,8 @@ class LinkRenewalTest extends SecureNodes {
     private static List<String> heard(Grapevine by, String name) {
         List<String> heard = Collections.synchronizedList(new ArrayList<>());
         by.topic(name, Codecs.utf8())
-                .deliveries(1 << 20, Overflow.ERROR)
+                .with(SubscriberOptions.defaults().withBuffer(1 << 20, Overflow.ERROR))
+                .deliveries()
                 .subscribe(delivery ->
                         heard.add(delivery instanceof Message<String> message ? message.value() : delivery.toString()));
         return heard;

@@ -7,7 +7,6 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.membership.Member;
 import dev.grapevine.observe.GrapevineObserver;
-import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.RejectReason;
@@ -60,7 +59,7 @@ class LoopbackClusterTest extends LoopbackNodes {
     void aLoneInstanceIsUpAndOneWithUnreachableSeedsSaysThatItSeeks() throws Exception {
         Grapevine alone = node();
         alone.start().block(PATIENCE);
-        assertThat(alone.state()).isEqualTo(NodeState.JOINED);
+        assertThat(alone.currentState()).isIn(JoinState.JOINING, JoinState.ALONE);
         assertThat(alone.members()).containsExactly(alone.self());
         StepVerifier.create(alone.joinState().take(1))
                 .expectNext(JoinState.ALONE)
@@ -202,10 +201,10 @@ class LoopbackClusterTest extends LoopbackNodes {
             StepVerifier.create(node.start())
                     .expectErrorSatisfies(error -> assertThat(error).hasMessageContaining(address))
                     .verify(PATIENCE);
-            assertThat(node.state()).isEqualTo(NodeState.NEW);
+            assertThat(node.currentState()).isEqualTo(JoinState.NEW);
         }
         node.start().block(PATIENCE);
-        assertThat(node.state()).isEqualTo(NodeState.JOINED);
+        assertThat(node.currentState()).isIn(JoinState.JOINING, JoinState.ALONE);
     }
 
     @Test
@@ -240,7 +239,7 @@ class LoopbackClusterTest extends LoopbackNodes {
                 .expectNext("LEFT")
                 .expectComplete()
                 .verify(PATIENCE);
-        assertThat(leaver.state()).isEqualTo(NodeState.STOPPED);
+        assertThat(leaver.currentState()).isEqualTo(JoinState.STOPPED);
         // Awaited, because a thread whose end has been asked for is there a moment longer.
         Flux.interval(Duration.ofMillis(10))
                 .takeWhile(tick -> threadsOfLeaver.stream().anyMatch(Thread::isAlive))

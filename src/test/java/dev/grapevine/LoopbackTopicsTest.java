@@ -5,11 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.observe.GrapevineObserver;
-import dev.grapevine.observe.NodeState;
+import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.Start;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +36,8 @@ class LoopbackTopicsTest extends LoopbackNodes {
         List<Flux<byte[]>> arriving = new ArrayList<>();
         for (Grapevine reader : three.subList(1, 3)) {
             Flux<byte[]> both = reader.topic("large", Codecs.byteArray())
-                    .messages(2, Overflow.ERROR)
+                    .with(SubscriberOptions.defaults().withBuffer(2, Overflow.ERROR))
+                    .messages()
                     .map(Message::value)
                     .take(2)
                     .replay()
@@ -118,7 +120,8 @@ class LoopbackTopicsTest extends LoopbackNodes {
         // All can be on their way while it reads nothing: half of the frames, and of the bytes, that may be.
         int count = 16;
         Mono<Long> arrived = slow.topic("t", Codecs.byteArray())
-                .messages(count, Overflow.ERROR)
+                .with(SubscriberOptions.defaults().withBuffer(count, Overflow.ERROR))
+                .messages()
                 .take(count)
                 .count()
                 .cache();
@@ -129,7 +132,7 @@ class LoopbackTopicsTest extends LoopbackNodes {
         Mono<Void> stop = leaver.stop();
         stop.subscribe();
         Flux.interval(Duration.ofMillis(1))
-                .takeUntil(tick -> leaver.state() == NodeState.STOPPED)
+                .takeUntil(tick -> leaver.currentState() == JoinState.STOPPED)
                 .blockLast(PATIENCE);
         stopping.countDown();
 
@@ -144,7 +147,8 @@ class LoopbackTopicsTest extends LoopbackNodes {
         List<Mono<List<Integer>>> receivers = new ArrayList<>();
         for (Grapevine node : nodes) {
             receivers.add(node.topic("numbers", Codecs.utf8())
-                    .messages(1 << 20, Overflow.ERROR)
+                    .with(SubscriberOptions.defaults().withBuffer(1 << 20, Overflow.ERROR))
+                    .messages()
                     .map(Message::value)
                     .map(Integer::valueOf)
                     .take(count)
@@ -170,8 +174,8 @@ class LoopbackTopicsTest extends LoopbackNodes {
         published.publishAll(numbers.take(count)).block(PATIENCE);
         Grapevine late = node(address(nodes.get(1)));
         Mono<List<Integer>> received = late.topic("numbers", Codecs.utf8())
-                .from(Start.RETAINED)
-                .messages(1 << 16, Overflow.ERROR)
+                .with(SubscriberOptions.defaults().withStart(Start.RETAINED).withBuffer(1 << 16, Overflow.ERROR))
+                .messages()
                 .map(Message::value)
                 .map(Integer::valueOf)
                 .take(2 * count)

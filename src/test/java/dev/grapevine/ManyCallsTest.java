@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.util.HashSet;
 import java.util.Set;
@@ -28,7 +29,8 @@ class ManyCallsTest extends LoopbackNodes {
         started(2);
         nodes.get(1)
                 .topic("t", Codecs.utf8())
-                .messages(1 << 20, Overflow.ERROR)
+                .with(SubscriberOptions.defaults().withBuffer(1 << 20, Overflow.ERROR))
+                .messages()
                 .map(Message::value)
                 .map(Integer::valueOf)
                 .subscribe(arrived::add);

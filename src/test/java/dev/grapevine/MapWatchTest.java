@@ -9,8 +9,6 @@ import dev.grapevine.replicated.MapEvent;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.spring.restart.RestartableGrapevine;
 import dev.grapevine.test.LoopbackCluster;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -79,24 +77,5 @@ class MapWatchTest {
     @Test
     void aNodeThatStopsBeforeItIsReadyEmitsNoMarker() {
         StepVerifier.create(map.watch()).then(node::close).expectComplete().verify(PATIENCE);
-    }
-
-    @Test
-    @SuppressWarnings({"deprecation", "unchecked"})
-    void anImplementationOfOnlyTheDeprecatedMethodEmitsTheSameEvents() {
-        node.start().then(map.put("a", "1")).block(PATIENCE);
-        var old = (ReplicatedMap<String, String>) Proxy.newProxyInstance(
-                ReplicatedMap.class.getClassLoader(),
-                new Class<?>[] {ReplicatedMap.class},
-                (proxy, method, arguments) -> method.getName().equals("snapshotThenChanges")
-                        ? map.snapshotThenChanges()
-                        : InvocationHandler.invokeDefault(proxy, method, arguments));
-
-        assertThat(old.watch().take(2).map(MapWatchTest::describe).collectList().block(PATIENCE))
-                .containsExactly("a=1", "end of snapshot");
-        assertThat(old.watchKey("a").map(MapWatchTest::describe).blockFirst(PATIENCE))
-                .isEqualTo("a=1");
-        assertThat(old.watchKey("b").map(MapWatchTest::describe).blockFirst(PATIENCE))
-                .isEqualTo("end of snapshot");
     }
 }

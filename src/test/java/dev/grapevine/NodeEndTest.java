@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.observe.NodeState;
+import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.SystemEnvironment;
 import java.net.InetAddress;
@@ -68,18 +68,18 @@ class NodeEndTest {
     void aSubscriberMayWaitForTheNodeToStop() throws Exception {
         Grapevine node = Grapevine.builder("end").bind("127.0.0.1:0").build();
         node.start().block(PATIENCE);
-        CompletableFuture<NodeState> stopped = new CompletableFuture<>();
+        CompletableFuture<JoinState> stopped = new CompletableFuture<>();
         node.topic("t", Codecs.utf8()).messages().subscribe(message -> {
             try {
                 node.stop().block(PATIENCE);
                 Thread.sleep(1); // throws if this thread was interrupted
-                stopped.complete(node.state());
+                stopped.complete(node.currentState());
             } catch (Throwable error) {
                 stopped.completeExceptionally(error);
             }
         });
         node.topic("t", Codecs.utf8()).publish("stop").block(PATIENCE);
-        assertThat(stopped.get(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isEqualTo(NodeState.STOPPED);
+        assertThat(stopped.get(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isEqualTo(JoinState.STOPPED);
         node.stop().block(PATIENCE);
     }
 }

@@ -86,7 +86,7 @@ class NodeHealthTest {
             cluster.advance(Duration.ofSeconds(10));
         }
         cluster.advance(Duration.ofMinutes(2));
-        assertThat(cluster.node(0).currentJoinState()).contains(JoinState.ISOLATED);
+        assertThat(cluster.node(0).currentState()).isEqualTo(JoinState.ISOLATED);
         assertThat(observed).extracting(NodeHealth::isolated).doesNotContain(true);
     }
 

@@ -9,7 +9,7 @@ import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
@@ -213,7 +213,7 @@ class PartialViewSocketTest {
             return grapevine.map("values", Codecs.utf8(), Codecs.utf8());
         }
 
-        Service<String, String> service() {
+        RequestService<String, String> service() {
             return grapevine.service("echo", Codecs.utf8(), Codecs.utf8());
         }
 

@@ -9,6 +9,7 @@ import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -103,7 +104,9 @@ class PublishingTest {
         try {
             node.start().block(PATIENCE);
             Topic<String> topic = node.topic("t", Codecs.utf8());
-            topic.messages(count, Overflow.ERROR).subscribe(message -> received.countDown());
+            topic.with(SubscriberOptions.defaults().withBuffer(count, Overflow.ERROR))
+                    .messages()
+                    .subscribe(message -> received.countDown());
             StepVerifier.create(topic.publishAll(source)).expectComplete().verify(PATIENCE.multipliedBy(2));
         } finally {
             node.stop().block(PATIENCE);
@@ -120,7 +123,8 @@ class PublishingTest {
         List<String> seen = new ArrayList<>();
         cluster.node(1)
                 .topic("t", Codecs.bytes())
-                .deliveries(1 << 20, Overflow.ERROR)
+                .with(SubscriberOptions.defaults().withBuffer(1 << 20, Overflow.ERROR))
+                .deliveries()
                 .subscribe(delivery -> seen.add(delivery instanceof Gap<Bytes> gap ? "gap " + gap : "message"));
         StepVerifier.create(cluster.node(0)
                         .topic("t", Codecs.bytes())
@@ -139,7 +143,8 @@ class PublishingTest {
         List<Integer> seen = new ArrayList<>();
         cluster.node(1)
                 .topic("t", Codecs.bytes())
-                .deliveries(1 << 20, Overflow.ERROR)
+                .with(SubscriberOptions.defaults().withBuffer(1 << 20, Overflow.ERROR))
+                .deliveries()
                 .subscribe(delivery -> seen.add(
                         delivery instanceof Message<Bytes> message
                                 ? message.value().length()

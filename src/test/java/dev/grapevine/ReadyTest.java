@@ -2,9 +2,7 @@ package dev.grapevine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.protocol.step.Filling;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
+import dev.grapevine.replicated.InitialSync;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.test.StepVerifier;
@@ -15,13 +13,13 @@ class ReadyTest extends LoopbackNodes {
     @Test
     void aNodeThatFindsNobodyIsReadyOnceItHasJoined() {
         Grapevine alone = node();
-        assertThat(alone.currentFilling()).isEqualTo(Filling.SEEKING);
+        assertThat(alone.initialSync().stage()).isEqualTo(InitialSync.Stage.SEEKING);
         StepVerifier ready = StepVerifier.create(alone.ready()).expectComplete().verifyLater();
         alone.bind().block(PATIENCE);
-        assertThat(alone.currentFilling()).isEqualTo(Filling.SEEKING);
+        assertThat(alone.initialSync().stage()).isEqualTo(InitialSync.Stage.SEEKING);
         alone.join().block(PATIENCE);
         ready.verify(PATIENCE);
-        assertThat(alone.currentFilling()).isEqualTo(Filling.FILLED);
+        assertThat(alone.initialSync().stage()).isEqualTo(InitialSync.Stage.COMPLETE);
     }
 
     @Test
@@ -33,14 +31,6 @@ class ReadyTest extends LoopbackNodes {
                 .verify(PATIENCE);
         node.stop().block(PATIENCE);
         StepVerifier.create(node.ready()).expectComplete().verify(PATIENCE);
-    }
-
-    @Test
-    void anImplementationOfTheReleasedInterfaceIsReadyAtOnce() {
-        Grapevine released = (Grapevine) Proxy.newProxyInstance(
-                Grapevine.class.getClassLoader(), new Class<?>[] {Grapevine.class}, InvocationHandler::invokeDefault);
-        StepVerifier.create(released.ready()).expectComplete().verify(PATIENCE);
-        assertThat(released.currentFilling()).isEqualTo(Filling.FILLED);
     }
 
     @Test

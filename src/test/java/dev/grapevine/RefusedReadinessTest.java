@@ -3,7 +3,7 @@ package dev.grapevine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.protocol.step.Filling;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.tls.Certificates;
 import dev.grapevine.tls.Tls;
 import java.time.Duration;
@@ -55,8 +55,8 @@ class RefusedReadinessTest extends SecureNodes {
     }
 
     private static void assertRefused(Grapevine node, String reason) {
-        Filling filling = Flux.interval(Duration.ofMillis(10))
-                .map(tick -> node.currentFilling())
+        InitialSync filling = Flux.interval(Duration.ofMillis(10))
+                .map(tick -> node.initialSync())
                 .filter(now -> now.isReady() || !now.refusals().isEmpty())
                 .blockFirst(PATIENCE);
         assertThat(filling.refusals()).singleElement().asString().contains("NOT_TRUSTED", reason);

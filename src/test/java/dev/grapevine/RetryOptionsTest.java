@@ -7,8 +7,6 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.queue.NonRetryableException;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.simulation.SimulatedCluster;
-import dev.grapevine.topic.AcknowledgeOptions;
-import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.Unhandled;
@@ -39,31 +37,17 @@ class RetryOptionsTest {
                 defaults.withBackoff(SECOND, MINUTE).withMaxAttempts(3).withMaxRetryTime(HOUR);
 
         assertThat(options)
+                .usingRecursiveComparison()
                 .isEqualTo(defaults.withMaxRetryTime(HOUR).withMaxAttempts(3).withBackoff(SECOND, MINUTE))
                 .isEqualTo(defaults.withBackoff(HOUR, HOUR)
                         .withMaxRetryTime(HOUR)
                         .withBackoff(SECOND, MINUTE)
-                        .withMaxAttempts(3))
+                        .withMaxAttempts(3));
+        assertThat(options)
                 .returns(SECOND, SubscriberOptions::minBackoff)
                 .returns(MINUTE, SubscriberOptions::maxBackoff)
                 .returns(3, SubscriberOptions::maxAttempts)
                 .returns(HOUR, SubscriberOptions::maxRetryTime);
-    }
-
-    @Test
-    @SuppressWarnings("deprecation")
-    void thePreferredMethodsExpressEveryDeprecatedOption() {
-        AcknowledgeOptions old = new AcknowledgeOptions(7, Overflow.ERROR, 5, MINUTE, SECOND, 3, HOUR);
-
-        assertThat(defaults.withBuffer(7, Overflow.ERROR)
-                        .withMaxUnacknowledged(5)
-                        .withTimeout(MINUTE)
-                        .withBackoff(SECOND, SECOND)
-                        .withMaxAttempts(3)
-                        .withMaxRetryTime(HOUR))
-                .isEqualTo(defaults.withAcknowledge(old));
-        assertThat(defaults.withBackoff(SECOND, MINUTE).withMaxAttempts(3))
-                .isEqualTo(defaults.withRedelivery(SECOND, MINUTE, 3));
     }
 
     @ParameterizedTest

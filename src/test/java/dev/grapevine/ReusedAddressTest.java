@@ -130,7 +130,7 @@ class ReusedAddressTest {
         assertThat(elsewhere.members())
                 .extracting(Member::origin)
                 .containsExactly(elsewhere.self().origin());
-        assertThat(here.currentJoinState()).contains(JoinState.ISOLATED);
+        assertThat(here.currentState()).isEqualTo(JoinState.ISOLATED);
         // What its dial came to may be known a moment later than what it was counted as.
         assertThat(elsewhere
                         .joinState()

@@ -3,7 +3,7 @@ package dev.grapevine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.observe.NodeState;
+import dev.grapevine.protocol.step.JoinState;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -49,6 +49,6 @@ class StopWithoutBindTest {
         });
         node.stop().block(Duration.ofSeconds(10));
         assertThat(called.await(1, TimeUnit.SECONDS)).isTrue();
-        assertThat(node.state()).isEqualTo(NodeState.STOPPED);
+        assertThat(node.currentState()).isEqualTo(JoinState.STOPPED);
     }
 }

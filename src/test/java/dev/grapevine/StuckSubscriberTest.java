@@ -3,7 +3,6 @@ package dev.grapevine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.JoinState;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -75,7 +74,7 @@ class StuckSubscriberTest {
         assertThat(held.getCount()).isEqualTo(1);
         Mono.when(ends).block(PATIENCE);
         assertThat(ended).hasValue(60);
-        assertThat(node.state()).isEqualTo(NodeState.STOPPED);
+        assertThat(node.currentState()).isEqualTo(JoinState.STOPPED);
     }
 
     @Test
@@ -92,7 +91,7 @@ class StuckSubscriberTest {
         node.topic("stuck", Codecs.utf8()).publish("y").block(PATIENCE);
         node.updateMetadata(Map.of("last", "words")).block(PATIENCE);
         node.leave().block(PATIENCE);
-        assertThat(node.state()).isEqualTo(NodeState.LEFT);
+        assertThat(node.currentState()).isEqualTo(JoinState.LEFT);
         assertThat(held.getCount()).isEqualTo(1);
     }
 
@@ -115,6 +114,6 @@ class StuckSubscriberTest {
 
     @Test
     void theJoinStateIsReadWithoutWaiting() {
-        assertThat(node.currentJoinState()).contains(JoinState.ALONE);
+        assertThat(node.currentState()).isEqualTo(JoinState.ALONE);
     }
 }

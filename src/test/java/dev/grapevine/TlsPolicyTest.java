@@ -132,8 +132,8 @@ class TlsPolicyTest extends SecureNodes {
         Grapevine dialler = start(faulty(fault), address(seed));
         assertThat(refusalAt(seed)).contains(atSeed);
         assertThat(refusalAt(dialler)).contains(address(seed), atDialler);
-        await("a refusal", () -> !dialler.currentFilling().refusals().isEmpty());
-        assertThat(dialler.currentFilling().refusals().toString()).contains(fault.equals("rule") ? atSeed : atDialler);
+        await("a refusal", () -> !dialler.initialSync().refusals().isEmpty());
+        assertThat(dialler.initialSync().refusals().toString()).contains(fault.equals("rule") ? atSeed : atDialler);
         assertThat(seed.members()).hasSize(1);
     }
 
@@ -145,7 +145,7 @@ class TlsPolicyTest extends SecureNodes {
         await("retries", () -> seed.currentTls().orElseThrow().refused().getOrDefault(Distrust.RULE, 0L) >= 6);
         assertThat(warnings("IllegalStateException: no stage")).hasSize(1);
         assertThat(warnings("no seed is reachable")).isEmpty();
-        assertThat(dialler.currentFilling().isReady()).isFalse();
+        assertThat(dialler.initialSync().isReady()).isFalse();
     }
 
     @Test

@@ -8,6 +8,6 @@ import org.jspecify.annotations.NullMarked;
 final class BackpressureFanout extends GrapevineFanout {
 
     BackpressureFanout(Placement placement, Board board) {
-        super(placement, board, topic -> topic.with(SubscriberOptions.DEFAULT.withBackpressure(PATIENCE)));
+        super(placement, board, topic -> topic.with(SubscriberOptions.defaults().withBackpressure(PATIENCE)));
     }
 }

@@ -4,13 +4,13 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import reactor.core.publisher.Mono;
 
 /** A Grapevine service with default settings. */
 final class GrapevineRequests implements Requests {
 
-    private final Service<Bytes, Bytes> service;
+    private final RequestService<Bytes, Bytes> service;
 
     GrapevineRequests(Placement placement, Tally tally) {
         service = join(placement).service("load", Codecs.bytes(), Codecs.bytes());

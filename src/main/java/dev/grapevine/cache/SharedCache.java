@@ -61,7 +61,6 @@ public final class SharedCache<K> {
 
     private final Grapevine grapevine;
     private final Scheduler scheduler;
-    private final boolean tracksLoads;
     private final String name;
     private final Codec<K> codec;
     private final Consumer<? super K> evict;
@@ -69,7 +68,6 @@ public final class SharedCache<K> {
     private final Topic<Eviction> topic;
     private final CacheStats stats;
     private final EvictionPublisher publisher;
-    private final LocalEvictor<K> evictor;
     private final EvictionTracker tracker;
     private final RequestService<String, String> service;
     private final PeerConfirmer<String> confirmer;
@@ -93,12 +91,10 @@ public final class SharedCache<K> {
             Codec<K> codec,
             Consumer<? super K> evict,
             Runnable clear,
-            boolean tracksLoads,
             Map<String, SharedCache<?>> registered,
             LongSupplier numbers) {
         this.grapevine = grapevine;
         this.scheduler = scheduler;
-        this.tracksLoads = tracksLoads;
         this.clearedAt = now();
         this.name = name;
         this.codec = codec;
@@ -109,7 +105,6 @@ public final class SharedCache<K> {
         this.stats = new CacheStats(name);
         this.publisher = new EvictionPublisher(
                 topic, scheduler, this::isStopped, () -> grapevine.currentState() == JoinState.LEFT, stats, numbers);
-        this.evictor = new LocalEvictor<>(scheduler, evict, clear, stats);
         this.tracker = new EvictionTracker(scheduler, this::missed);
         this.service = grapevine.service(InternalNames.CACHE_PREFIX + name, Codecs.utf8(), Codecs.utf8());
         this.confirmer = new PeerConfirmer<>(
@@ -227,13 +222,13 @@ public final class SharedCache<K> {
      * @param key the key
      */
     public void evict(K key) {
-        publish(EvictionKeys.of(key), encoded(key));
+        publish(encoded(key));
         evict.accept(key);
     }
 
     /** Clears the cache on all instances. The local cache is cleared before this method returns. */
     public void clear() {
-        publish(EvictionKeys.all(), EvictionKeys.all());
+        publish(EvictionKeys.all());
         clear.run();
     }
 
@@ -268,20 +263,6 @@ public final class SharedCache<K> {
     }
 
     /**
-     * Evicts a key on the other instances after a new value was put into the local cache.
-     *
-     * <p>The key is also evicted locally, one to two seconds later.
-     *
-     * @param key the key
-     * @deprecated Use {@link Load#replace}, which keeps the new value.
-     */
-    @Deprecated(since = "0.3.0")
-    public void changed(K key) {
-        publish(EvictionKeys.of(key), encoded(key));
-        evictor.repeatLater(EvictionKeys.of(key));
-    }
-
-    /**
      * Stops receiving evictions and releases the name, so that another cache can be registered with it.
      *
      * <p>Spring calls this when it destroys the bean, for example to recreate it in a refresh scope.
@@ -291,19 +272,12 @@ public final class SharedCache<K> {
         subscription.dispose();
     }
 
-    private void publish(EvictionKeys<K> keys, EvictionKeys<Bytes> encoded) {
-        beforeEviction(keys, encoded);
+    private void publish(EvictionKeys<Bytes> encoded) {
+        invalidateLoads(encoded);
         publisher.send(encoded);
     }
 
     /** Must precede the eviction: a put that follows it then sees that its load is stale. */
-    private void beforeEviction(EvictionKeys<K> keys, EvictionKeys<Bytes> encoded) {
-        invalidateLoads(keys.isAll() ? EvictionKeys.all() : encoded);
-        if (!tracksLoads) {
-            evictor.repeatLater(keys);
-        }
-    }
-
     private void invalidateLoads(EvictionKeys<Bytes> encoded) {
         synchronized (evictions) {
             long next = sequence + 1;
@@ -412,7 +386,7 @@ public final class SharedCache<K> {
         boolean isNewcomer = eviction.newcomers().contains(grapevine.self().origin());
         if (isNewcomer) {
             Eviction.History history = eviction.history();
-            encoded.add(history != null && tracksLoads ? history.within(now() - clearedAt) : EvictionKeys.all());
+            encoded.add(history != null ? history.within(now() - clearedAt) : EvictionKeys.all());
         }
         EvictionKeys<K> keys = read(encoded);
         evictLocally(keys, encoded);
@@ -426,13 +400,23 @@ public final class SharedCache<K> {
         evictLocally(EvictionKeys.all(), EvictionKeys.all());
     }
 
+    /** May block while the cache waits for a load of one of the keys. */
     private void evictLocally(EvictionKeys<K> keys, EvictionKeys<Bytes> encoded) {
         long began = now();
-        beforeEviction(keys, encoded);
-        evictor.now(keys);
+        invalidateLoads(keys.isAll() ? EvictionKeys.all() : encoded);
+        keys.named().forEach(key -> attempt(() -> evict.accept(key)));
         if (keys.isAll()) {
+            attempt(clear);
             clearedAt = began;
             stats.add(Event.CLEARED, 1);
+        }
+    }
+
+    private void attempt(Runnable eviction) {
+        try {
+            eviction.run();
+        } catch (RuntimeException failure) {
+            stats.failed("an eviction failed", failure);
         }
     }
 

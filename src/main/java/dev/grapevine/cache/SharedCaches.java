@@ -65,29 +65,8 @@ public final class SharedCaches {
      * @throws IllegalArgumentException if the name is already registered, blank or too long
      */
     public <K> SharedCache<K> registerTracked(String name, Codec<K> keys, Consumer<? super K> evict, Runnable clear) {
-        return add(new SharedCache<>(
-                grapevine, scheduler, name, keys.forKeys(), evict, clear, true, caches, evictions::incrementAndGet));
-    }
-
-    /**
-     * Registers a cache that does not report its loads. Every eviction is repeated one to two seconds later.
-     *
-     * @param name the name, 1 to 112 characters
-     * @param keys encodes keys in a form that all instances can decode
-     * @param evict evicts a key from the local cache
-     * @param clear clears the local cache
-     * @param <K> the type of the keys
-     * @return the handle that evicts on all instances
-     * @throws IllegalArgumentException if the name is already registered, blank or too long
-     * @deprecated The repetition costs a second reload and misses loads that take longer. Use {@link #registerTracked}.
-     */
-    @Deprecated(since = "0.3.0")
-    public <K> SharedCache<K> register(String name, Codec<K> keys, Consumer<? super K> evict, Runnable clear) {
-        return add(new SharedCache<>(
-                grapevine, scheduler, name, keys, evict, clear, false, caches, evictions::incrementAndGet));
-    }
-
-    private <K> SharedCache<K> add(SharedCache<K> cache) {
+        SharedCache<K> cache = new SharedCache<>(
+                grapevine, scheduler, name, keys.forKeys(), evict, clear, caches, evictions::incrementAndGet);
         if (caches.putIfAbsent(cache.name(), cache) != null) {
             throw new IllegalArgumentException("A cache named '" + cache.name() + "' is already registered");
         }

@@ -54,7 +54,5 @@ public interface Lease {
      * @param <T> the result type
      * @return the branch's result. It fails with {@link LeaseLostException} if the lease ends first
      */
-    default <T> Mono<T> protect(Mono<T> branch) {
-        return branch;
-    }
+    <T> Mono<T> protect(Mono<T> branch);
 }

@@ -165,16 +165,11 @@ public interface Leases {
      * @param task called with the lease and the planned time, which is the same in a repeat
      * @return the ended runs that this member made, or found interrupted and did not repeat
      */
-    default Flux<ScheduledRun> schedule(
+    Flux<ScheduledRun> schedule(
             String name,
             Schedule schedule,
             TaskOptions options,
-            BiFunction<? super Lease, ? super Instant, ? extends Publisher<?>> task) {
-        return options.maxRepeats() == 0 && options.maxLateness().isEmpty()
-                ? schedule(name, schedule, task)
-                : Flux.error(
-                        new UnsupportedOperationException(getClass().getName() + " does not support task options"));
-    }
+            BiFunction<? super Lease, ? super Instant, ? extends Publisher<?>> task);
 
     /**
      * Starts a task that this member schedules, unless it is running on any member. The run is recorded, reported and
@@ -186,9 +181,7 @@ public interface Leases {
      *     LeaseLostException} if the run is interrupted, and {@link IllegalArgumentException} if this member does not
      *     schedule the task
      */
-    default Flux<ScheduledRun> runNow(String name) {
-        return Flux.error(new UnsupportedOperationException(getClass().getName() + " does not support runNow"));
-    }
+    Flux<ScheduledRun> runNow(String name);
 
     /**
      * Returns the latest run of a scheduled task on any member, from the local replica.
@@ -245,9 +238,7 @@ public interface Leases {
      * @param gracePeriod from 0 to 1 h; by default 5 s, or half the lease time if that is shorter
      * @return the modified copy
      */
-    default Leases withGracePeriod(Duration gracePeriod) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support withGracePeriod");
-    }
+    Leases withGracePeriod(Duration gracePeriod);
 
     /**
      * Returns leases that are kept for some time after their work has ended in any way. That covers cancelled branches
@@ -257,9 +248,7 @@ public interface Leases {
      * @param releaseDelay from 0, the default, to 1 h
      * @return the modified copy
      */
-    default Leases withReleaseDelay(Duration releaseDelay) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support withReleaseDelay");
-    }
+    Leases withReleaseDelay(Duration releaseDelay);
 
     /**
      * Returns the rule of these leases. Under Spring it follows from the properties, and suits an atomic map too.
@@ -267,7 +256,5 @@ public interface Leases {
      * @return {@link Replicas#majority()} or {@link Replicas#all()}
      * @since 0.9.0
      */
-    default Replicas rule() {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support rule");
-    }
+    Replicas rule();
 }

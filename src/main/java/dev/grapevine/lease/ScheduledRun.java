@@ -29,19 +29,13 @@ public interface ScheduledRun {
     Instant started();
 
     /** {@return when the run ended or was found to be over; empty while it runs, or if that was not recorded} */
-    default Optional<Instant> ended() {
-        return Optional.empty();
-    }
+    Optional<Instant> ended();
 
     /** {@return how many runs have failed since the last success, on any member, including this run if it has failed} */
-    default int failures() {
-        return status() == Status.FAILED ? 1 : 0;
-    }
+    int failures();
 
     /** {@return the shortened error of the latest of the {@link #failures()}; empty if there is none, or it is unknown} */
-    default String lastError() {
-        return "";
-    }
+    String lastError();
 
     /** {@return the name of the member that made the run} */
     String member();

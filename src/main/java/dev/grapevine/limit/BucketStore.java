@@ -27,9 +27,7 @@ public interface BucketStore {
      * @param timeout how long to wait for the reply
      * @return the reply, or a {@link java.util.concurrent.TimeoutException}, after which the command may still run
      */
-    default Mono<byte[]> execute(String key, byte[] command, Duration timeout) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support a timeout");
-    }
+    Mono<byte[]> execute(String key, byte[] command, Duration timeout);
 
     /** Interprets commands. A node runs one at a time, on any caller's thread, so it must be quick and must not block. */
     @FunctionalInterface

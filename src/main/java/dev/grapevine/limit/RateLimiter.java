@@ -48,9 +48,7 @@ public interface RateLimiter {
      * @param key the key, of any length
      * @return a {@code Mono} that behaves like that of {@link #tryAcquire(String, long)}
      */
-    default Mono<Verdict> peek(String key) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support peek");
-    }
+    Mono<Verdict> peek(String key);
 
     /**
      * Waits for a permit for up to a minute, or the limit's period if that is longer.
@@ -58,9 +56,7 @@ public interface RateLimiter {
      * @param key the key, of any length
      * @return a {@code Mono} that behaves like that of {@link #acquire(String, Duration)}
      */
-    default Mono<Void> acquire(String key) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support acquire");
-    }
+    Mono<Void> acquire(String key);
 
     /**
      * Waits until a permit is free, and takes it. Each member serves its callers in order, and among members, the
@@ -76,9 +72,7 @@ public interface RateLimiter {
      *     65,536 callers wait
      * @throws IllegalArgumentException if {@code maxWait} is negative
      */
-    default Mono<Void> acquire(String key, Duration maxWait) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support acquire");
-    }
+    Mono<Void> acquire(String key, Duration maxWait);
 
     /**
      * Refills a key's bucket, for example after a successful login.

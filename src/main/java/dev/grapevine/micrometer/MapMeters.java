@@ -1,18 +1,19 @@
 package dev.grapevine.micrometer;
 
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.replicated.InitialSync;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
+import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
 /** Meters of the size of the state, of the initial sync, and of the writes that were not handed over when the node stopped. */
 final class MapMeters {
 
     private final LongAdder leftBehind = new LongAdder();
-    private volatile InitialSync sync = InitialSync.from(Filling.SEEKING);
+    private volatile InitialSync sync =
+            new InitialSync(InitialSync.Stage.SEEKING, List.of(), 0, 0, List.of(), List.of());
     private volatile long stateBytes;
     private volatile long stateBudget;
 

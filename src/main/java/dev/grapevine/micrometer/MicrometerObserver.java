@@ -8,7 +8,6 @@ import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.observe.GrapevineObserver.DropReason;
 import dev.grapevine.protocol.frame.Lane;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
@@ -343,17 +342,6 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     @Override
     public void initialSyncChanged(InitialSync sync) {
         maps.initialSyncChanged(sync);
-    }
-
-    /**
-     * Serves observers that forward only this method.
-     *
-     * @deprecated use {@link #initialSyncChanged}
-     */
-    @Override
-    @Deprecated(since = "0.4.0")
-    public void fillingChanged(Filling filling) {
-        initialSyncChanged(InitialSync.from(filling));
     }
 
     @Override

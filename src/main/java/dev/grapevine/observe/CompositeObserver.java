@@ -6,7 +6,6 @@ import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.observe.GrapevineObserver.DropReason;
 import dev.grapevine.protocol.frame.Lane;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
@@ -76,12 +75,6 @@ final class CompositeObserver implements GrapevineObserver {
     @Override
     public void initialSyncChanged(InitialSync sync) {
         each(observer -> observer.initialSyncChanged(sync));
-    }
-
-    @Override
-    @Deprecated
-    public void fillingChanged(Filling filling) {
-        each(observer -> observer.fillingChanged(filling));
     }
 
     @Override

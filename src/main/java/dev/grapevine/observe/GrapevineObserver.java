@@ -5,7 +5,6 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.protocol.frame.Lane;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
@@ -69,15 +68,6 @@ public interface GrapevineObserver {
      * @param sync the progress; assume the stage {@code SEEKING} before the first call
      */
     default void initialSyncChanged(InitialSync sync) {}
-
-    /**
-     * Called when the initial sync of replicated maps makes progress.
-     *
-     * @param filling the progress; assume {@link Filling#SEEKING} before the first call
-     * @deprecated override {@link #initialSyncChanged}. The node calls both methods for each change
-     */
-    @Deprecated(since = "0.4.0")
-    default void fillingChanged(Filling filling) {}
 
     /**
      * Called when this node leaves with writes that are not known to have been replicated to any other member.

@@ -2,8 +2,6 @@ package dev.grapevine.queue;
 
 import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.MemberId;
-import java.util.Locale;
 
 /**
  * A job as its handler receives it.
@@ -21,9 +19,7 @@ public interface Job<T> {
     Member sender();
 
     /** {@return the headers that the sender set, which are the same for every attempt} */
-    default Headers headers() {
-        return Headers.EMPTY;
-    }
+    Headers headers();
 
     /** {@return a number that increases with each job of the sender, and with each attempt of an enqueued one} */
     long sequence();
@@ -37,19 +33,8 @@ public interface Job<T> {
      *
      * @return true if the result of this attempt will be ignored
      */
-    default boolean isCancelled() {
-        return false;
-    }
+    boolean isCancelled();
 
     /** {@return an id that is the same for every attempt, for use as an idempotency key; the one that {@code enqueue} emitted} */
-    default String id() {
-        MemberId sender = sender().id();
-        return String.format(
-                Locale.ROOT,
-                "%016x%016x-%x-%x",
-                sender.high(),
-                sender.low(),
-                sender().origin().epoch(),
-                sequence());
-    }
+    String id();
 }

@@ -35,9 +35,7 @@ public interface QueueAdmin {
      * @param id the id of the job
      * @return a {@code Mono} that emits whether the job was delayed or retrying, and fails as {@link #cancel} does
      */
-    default Mono<Boolean> runNow(String id) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support runNow");
-    }
+    Mono<Boolean> runNow(String id);
 
     /**
      * Deletes a dead letter.

@@ -23,9 +23,7 @@ public interface QueueStats {
      *
      * @return the number of running jobs, at most {@link #waiting()}
      */
-    default long running() {
-        return 0;
-    }
+    long running();
 
     /** {@return the number of jobs whose delay has not passed} */
     long delayed();
@@ -34,9 +32,7 @@ public interface QueueStats {
     long retrying();
 
     /** {@return how many of the waiting and retrying jobs have failed three times or more} */
-    default long failing() {
-        return 0;
-    }
+    long failing();
 
     /** {@return the number of stored dead letters} */
     long dead();

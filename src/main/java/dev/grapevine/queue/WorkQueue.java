@@ -113,9 +113,7 @@ public interface WorkQueue<T> {
      * @return a {@code Mono} that emits the job on the subscriber's thread, or fails as {@link #enqueue(Object)} does
      *     for a job that it refuses. The job holds no resources
      */
-    default Mono<PreparedJob> prepare(T job, JobOptions options) {
-        throw unsupported();
-    }
+    Mono<PreparedJob> prepare(T job, JobOptions options);
 
     /**
      * Stores the jobs of a source in order, with backpressure. They take turns with single jobs and with other bulks.
@@ -138,9 +136,7 @@ public interface WorkQueue<T> {
      * @param options returns the options of a job
      * @return a {@code Flux}, as for {@link #enqueueAll(Publisher)}
      */
-    default Flux<String> enqueueAll(Publisher<? extends T> jobs, Function<? super T, JobOptions> options) {
-        throw unsupported();
-    }
+    Flux<String> enqueueAll(Publisher<? extends T> jobs, Function<? super T, JobOptions> options);
 
     /**
      * Withdraws an enqueued job, on any member. An attempt that has started finishes, but is not retried. Later
@@ -150,18 +146,14 @@ public interface WorkQueue<T> {
      * @return a {@code Mono} that emits whether there was such a job, other than a dead letter, once the other members
      *     know that it is withdrawn
      */
-    default Mono<Boolean> cancel(String id) {
-        throw unsupported();
-    }
+    Mono<Boolean> cancel(String id);
 
     /**
      * Lists the stored dead letters of the enqueued jobs, on any member.
      *
      * @return the dead letters at the time of the subscription, oldest first
      */
-    default Flux<DeadJob<T>> deadJobs() {
-        throw unsupported();
-    }
+    Flux<DeadJob<T>> deadJobs();
 
     /**
      * Streams the enqueued jobs that this member gives up. Each is emitted on one member, which need not be its sender,
@@ -169,9 +161,7 @@ public interface WorkQueue<T> {
      *
      * @return a hot stream, as for {@link #deadLetters()}
      */
-    default Flux<DeadJob<T>> newDeadJobs() {
-        throw unsupported();
-    }
+    Flux<DeadJob<T>> newDeadJobs();
 
     /**
      * Enqueues a stored dead letter again, with the same id and a new count of attempts.
@@ -179,9 +169,7 @@ public interface WorkQueue<T> {
      * @param id the id of the job
      * @return a {@code Mono} that emits whether there was such a dead letter, once a second member has the job
      */
-    default Mono<Boolean> retry(String id) {
-        throw unsupported();
-    }
+    Mono<Boolean> retry(String id);
 
     /**
      * Deletes a stored dead letter.
@@ -189,18 +177,10 @@ public interface WorkQueue<T> {
      * @param id the id of the job
      * @return a {@code Mono} that emits whether there was such a dead letter
      */
-    default Mono<Boolean> drop(String id) {
-        throw unsupported();
-    }
+    Mono<Boolean> drop(String id);
 
     /** {@return the counts of the enqueued jobs in the whole cluster} */
-    default QueueStats stats() {
-        throw unsupported();
-    }
-
-    private UnsupportedOperationException unsupported() {
-        return new UnsupportedOperationException(getClass().getName() + " does not support stored jobs");
-    }
+    QueueStats stats();
 
     /**
      * Sends a job on subscription, and waits for its result. <b>The job ends with this member.</b> It waits for as long as no worker has capacity, also before the node starts.
@@ -223,9 +203,7 @@ public interface WorkQueue<T> {
      * @param headers the headers
      * @return a {@code Mono}, as for {@link #send(Object)}
      */
-    default Mono<Void> send(T job, Headers headers) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support headers");
-    }
+    Mono<Void> send(T job, Headers headers);
 
     /**
      * Sends the jobs of a source in order, and requests only as many as fit in the backlog.
@@ -247,9 +225,7 @@ public interface WorkQueue<T> {
      * @param headers returns the headers of a job; if it fails, the job is treated as one that could not be encoded
      * @return a {@code Flux}, as for {@link #sendAll(Publisher)}
      */
-    default Flux<DeadLetter<T>> sendAll(Publisher<? extends T> jobs, Function<? super T, Headers> headers) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support headers");
-    }
+    Flux<DeadLetter<T>> sendAll(Publisher<? extends T> jobs, Function<? super T, Headers> headers);
 
     /**
      * Streams the jobs that this member sent to the queue and gave up, including those that are unfinished when the

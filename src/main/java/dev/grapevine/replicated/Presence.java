@@ -40,9 +40,7 @@ public interface Presence<K, V> extends Replicated {
      * @param limit the timeout
      * @return a {@code Mono} that behaves like {@link ReplicatedMap#put(Object, Object, Replicas, Duration)}
      */
-    default Mono<Void> enter(K key, V value, Replicas replicas, Duration limit) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support waiting for replicas");
-    }
+    Mono<Void> enter(K key, V value, Replicas replicas, Duration limit);
 
     /**
      * Keeps an entry for as long as the returned {@code Mono} is subscribed to, for example with
@@ -57,9 +55,7 @@ public interface Presence<K, V> extends Replicated {
      * @return a {@code Mono} that adds the entry on subscription and completes only when the node stops. It fails like
      *     {@link #enter(Object, Object)}
      */
-    default Mono<Void> track(K key, V value) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support track");
-    }
+    Mono<Void> track(K key, V value);
 
     /**
      * Returns the entries of a key without blocking.
@@ -67,9 +63,7 @@ public interface Presence<K, V> extends Replicated {
      * @param key the key
      * @return one entry per member that added the key, ordered by member id; empty if there is none
      */
-    default List<Present<K, V>> get(K key) {
-        return snapshot().stream().filter(entry -> entry.key().equals(key)).toList();
-    }
+    List<Present<K, V>> get(K key);
 
     /**
      * Removes this member's entry for a key. Entries of other members are unaffected.

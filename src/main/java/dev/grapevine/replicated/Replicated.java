@@ -39,9 +39,7 @@ public interface Replicated {
      * @return a {@code Mono} that queries the members on subscription; it fails like {@link ReplicatedMap#put(Object,
      *     Object, Replicas, Duration)}
      */
-    default Mono<Void> caughtUp(Replicas replicas, Duration limit) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support caughtUp");
-    }
+    Mono<Void> caughtUp(Replicas replicas, Duration limit);
 
     /**
      * Waits until every present member has applied everything that any of them had applied at the time of the call.
@@ -52,7 +50,5 @@ public interface Replicated {
      * @return a {@code Mono} that compares the replicas on subscription; it fails like {@link #caughtUp} with
      *     {@link Replicas#all}
      */
-    default Mono<Void> awaitConverged(Duration limit) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support awaitConverged");
-    }
+    Mono<Void> awaitConverged(Duration limit);
 }

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -64,9 +63,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      *     {@link NotConfirmedException} if too few members answer, or this one is not ready, within 2 s. It fails with
      *     {@link IllegalStateException} if the node is not bound or has stopped, or if 65,536 reads are waiting
      */
-    default Mono<V> getLatest(K key) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support getLatest");
-    }
+    Mono<V> getLatest(K key);
 
     /**
      * Returns whether a key has a value on this member.
@@ -74,18 +71,14 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @param key the key
      * @return true if it has a value, even one that the codec cannot decode
      */
-    default boolean containsKey(K key) {
-        return get(key) != null;
-    }
+    boolean containsKey(K key);
 
     /**
      * Returns the number of local entries, including those that the codecs cannot decode.
      *
      * @return the number of entries
      */
-    default int size() {
-        return snapshot().size();
-    }
+    int size();
 
     /**
      * Returns all concurrently written values of a key.
@@ -93,10 +86,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @param key the key
      * @return the values, latest first; empty if the key has no value
      */
-    default List<V> siblings(K key) {
-        V value = get(key);
-        return value == null ? List.of() : List.of(value);
-    }
+    List<V> siblings(K key);
 
     /**
      * Returns the entries whose keys start with a prefix, such as {@code "user/42/"}, without scanning the others.
@@ -104,9 +94,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @param prefix the prefix, matched against the bytes of the encoded keys; for text keys this is the textual prefix
      * @return a copy of the entries, ordered by the bytes of their keys
      */
-    default Map<K, V> startingWith(K prefix) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support startingWith");
-    }
+    Map<K, V> startingWith(K prefix);
 
     /**
      * Returns a copy of the local replica.
@@ -145,9 +133,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @return a {@code Mono} that behaves like {@link #put(Object, Object)}. It fails with
      *     {@link IllegalStateException} unless the map was opened with a time to live
      */
-    default Mono<Void> put(K key, V value, Duration timeToLive) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support a time to live");
-    }
+    Mono<Void> put(K key, V value, Duration timeToLive);
 
     /**
      * Writes a key unless it has a value, even one that the codec cannot decode. <b>This is atomic on this member
@@ -161,9 +147,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @return a {@code Mono} that writes on subscription, once the node is bound, and emits whether it has written. It
      *     fails like {@link #put(Object, Object)}
      */
-    default Mono<Boolean> putIfAbsent(K key, V value) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support putIfAbsent");
-    }
+    Mono<Boolean> putIfAbsent(K key, V value);
 
     /**
      * Restarts an entry's time to live, using the entry's own duration. A concurrent removal or write of the key wins.
@@ -175,9 +159,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @return a {@code Mono} that extends the entry on subscription, once the node is bound, and emits whether this
      *     member had the entry. It fails like {@link #put(Object, Object, Duration)}
      */
-    default Mono<Boolean> touch(K key) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support touch");
-    }
+    Mono<Boolean> touch(K key);
 
     /**
      * Like {@link #touch(Object)}, with a new time to live, which later touches and updates keep. It neither revives a
@@ -187,9 +169,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @param timeToLive how long the entry is visible from now, which may be shorter than before; capped at 139 years
      * @return a {@code Mono} that behaves like {@link #touch(Object)}
      */
-    default Mono<Boolean> touch(K key, Duration timeToLive) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support touch");
-    }
+    Mono<Boolean> touch(K key, Duration timeToLive);
 
     /**
      * Writes several keys, each like {@link #put(Object, Object)}.
@@ -212,10 +192,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @param entries the keys and values; of two entries with the same key, the later one wins
      * @return a {@code Mono} that behaves like {@link #putAll(Map)}
      */
-    default Mono<Void> putAll(Flux<? extends Map.Entry<? extends K, ? extends V>> entries) {
-        return entries.flatMap(entry -> put(entry.getKey(), entry.getValue()), 256)
-                .then();
-    }
+    Mono<Void> putAll(Flux<? extends Map.Entry<? extends K, ? extends V>> entries);
 
     /**
      * Replaces the value of a key with the result of a function. <b>This is atomic on this member only.</b>
@@ -244,9 +221,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      *     any. It fails like {@link #put(Object, Object)}, with any exception that the function throws, and with
      *     {@link UnreadableEntryException} if the codec cannot decode the current value
      */
-    default Mono<V> update(K key, Function<@Nullable V, @Nullable V> change) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support update");
-    }
+    Mono<V> update(K key, Function<@Nullable V, @Nullable V> change);
 
     /**
      * Like {@link #update(Object, Function)}, with a time to live that depends on the new value. An unchanged value is
@@ -258,9 +233,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @return a {@code Mono} that behaves like {@link #update(Object, Function)}. It fails with
      *     {@link IllegalStateException} unless the map was opened with a time to live
      */
-    default Mono<V> update(K key, Function<@Nullable V, @Nullable V> change, Function<V, Duration> timeToLive) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support a time to live");
-    }
+    Mono<V> update(K key, Function<@Nullable V, @Nullable V> change, Function<V, Duration> timeToLive);
 
     /**
      * Removes a key, if present.
@@ -282,9 +255,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @param keys the keys
      * @return a {@code Mono} that removes the keys on subscription and completes when all are removed
      */
-    default Mono<Void> removeAll(Collection<? extends K> keys) {
-        return Flux.fromIterable(keys).flatMap(this::remove, 256).then();
-    }
+    Mono<Void> removeAll(Collection<? extends K> keys);
 
     /**
      * Writes a key and waits until the given number of members have applied the write.
@@ -303,9 +274,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      *     and with {@link IllegalStateException} if the node is not bound yet, or if a majority is requested without an
      *     expected cluster size
      */
-    default Mono<Void> put(K key, V value, Replicas replicas, Duration limit) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support waiting for replicas");
-    }
+    Mono<Void> put(K key, V value, Replicas replicas, Duration limit);
 
     /**
      * Removes a key and waits until the given number of members have applied the removal.
@@ -315,9 +284,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @param limit the timeout
      * @return a {@code Mono} that behaves like {@link #put(Object, Object, Replicas, Duration)}
      */
-    default Mono<Void> remove(K key, Replicas replicas, Duration limit) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support waiting for replicas");
-    }
+    Mono<Void> remove(K key, Replicas replicas, Duration limit);
 
     /**
      * Returns a view of this map whose writes fail with {@link MinorityException} on the minority side of a network
@@ -329,9 +296,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @return a view of the same map
      * @throws IllegalStateException if the expected number of members is not configured
      */
-    default ReplicatedMap<K, V> majorityOnly() {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support majorityOnly");
-    }
+    ReplicatedMap<K, V> majorityOnly();
 
     /**
      * Returns a view of this map whose writes complete when the other healthy members have applied them, so that a
@@ -350,9 +315,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      *
      * @return a view of the same map, which keeps the other options of this one
      */
-    default ReplicatedMap<K, V> withReadYourWrites() {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support withReadYourWrites");
-    }
+    ReplicatedMap<K, V> withReadYourWrites();
 
     /**
      * Returns a view of this map that never treats a value as absent because the codec cannot decode it, as happens
@@ -364,9 +327,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      *
      * @return a view of the same map, which keeps the other options of this one
      */
-    default ReplicatedMap<K, V> withStrictReads() {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support withStrictReads");
-    }
+    ReplicatedMap<K, V> withStrictReads();
 
     /**
      * Emits each existing entry and then every change.
@@ -390,22 +351,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @return a {@link MapEvent.Changed} for each existing entry, one {@link MapEvent.SnapshotComplete}, and then a
      *     {@code Changed} for each change
      */
-    default Flux<MapEvent<K, V>> watch() {
-        return snapshotThenChanges()
-                .map(change ->
-                        change.isPresent() ? new MapEvent.Changed<>(change.get()) : new MapEvent.SnapshotComplete<>());
-    }
-
-    /**
-     * Emits like {@link #changes()}, and marks the end of the existing entries, even during the initial sync.
-     *
-     * @return the changes, and one empty element after those that describe the existing entries
-     * @deprecated use {@link #watch()}, whose elements have types of their own
-     */
-    @Deprecated(since = "0.4.0")
-    default Flux<Optional<MapChange<K, V>>> snapshotThenChanges() {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support snapshotThenChanges");
-    }
+    Flux<MapEvent<K, V>> watch();
 
     /**
      * Emits the current value of one key, if any, and then each of its changes. Writes of other keys do not wake the
@@ -414,9 +360,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @param key the key
      * @return a stream that behaves like {@link #changes()}
      */
-    default Flux<MapChange<K, V>> changes(K key) {
-        return changes().filter(change -> change.key().equals(key));
-    }
+    Flux<MapChange<K, V>> changes(K key);
 
     /**
      * Emits the entries whose keys start with a prefix, and then each change of such a key. Writes of other keys do not
@@ -425,9 +369,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @param prefix the prefix, matched as by {@link #startingWith}
      * @return a stream that behaves like {@link #changes()}
      */
-    default Flux<MapChange<K, V>> changesStartingWith(K prefix) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support changesStartingWith");
-    }
+    Flux<MapChange<K, V>> changesStartingWith(K prefix);
 
     /**
      * Emits like {@link #changes(Object)}, and marks the end of the snapshot, which shows whether the key is absent.
@@ -435,10 +377,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @param key the key
      * @return a stream that behaves like {@link #watch()}
      */
-    default Flux<MapEvent<K, V>> watchKey(K key) {
-        return watch().filter(event -> !(event instanceof MapEvent.Changed<K, V> changed)
-                || changed.change().key().equals(key));
-    }
+    Flux<MapEvent<K, V>> watchKey(K key);
 
     /**
      * Emits like {@link #changesStartingWith}, and marks the end of the existing entries.
@@ -446,7 +385,5 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @param prefix the prefix, matched as by {@link #startingWith}
      * @return a stream that behaves like {@link #watch()}
      */
-    default Flux<MapEvent<K, V>> watchStartingWith(K prefix) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support watchStartingWith");
-    }
+    Flux<MapEvent<K, V>> watchStartingWith(K prefix);
 }

@@ -21,14 +21,10 @@ public interface Request<Q> {
     Member sender();
 
     /** {@return the headers that the caller set with {@link CallOptions#withHeaders}} */
-    default Headers headers() {
-        return Headers.EMPTY;
-    }
+    Headers headers();
 
     /** {@return whether the caller used {@link RequestService#stream}, and so receives every reply instead of only the first} */
-    default boolean isStream() {
-        return false;
-    }
+    boolean isStream();
 
     /**
      * Returns the time until the caller's deadline, at which the handler is cancelled. It does not depend on the
@@ -45,7 +41,5 @@ public interface Request<Q> {
      *
      * @return true if nobody will receive the reply
      */
-    default boolean isCancelled() {
-        return false;
-    }
+    boolean isCancelled();
 }

@@ -6,11 +6,11 @@ import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.observe.GrapevineObserver.DropReason;
 import dev.grapevine.protocol.frame.Lane;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Tuning;
+import dev.grapevine.replicated.InitialSync;
 import java.util.function.BiConsumer;
 
 /** Writes the events of a simulated node to the trace, and passes its membership changes to the invariant checker. */
@@ -41,9 +41,12 @@ final class ClusterObserver implements GrapevineObserver {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // its text is part of the trace hash
-    public void fillingChanged(Filling filling) {
-        trace.accept("filling", filling.toString());
+    public void initialSyncChanged(InitialSync sync) {
+        trace.accept(
+                "filling",
+                "Filling[stage="
+                        + sync.stage().name().replace("SYNCING", "FILLING").replace("COMPLETE", "FILLED") + ", missing="
+                        + sync.missing() + ", entries=" + sync.entries() + ", expected=" + sync.expected() + "]");
     }
 
     @Override

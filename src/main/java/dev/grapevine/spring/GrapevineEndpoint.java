@@ -3,10 +3,9 @@ package dev.grapevine.spring;
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.NodeHealth;
-import dev.grapevine.observe.NodeState;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.replicated.Comparison;
+import dev.grapevine.spring.support.FillingView;
 import dev.grapevine.storage.StorageStatus;
 import java.time.Instant;
 import java.util.List;
@@ -30,24 +29,23 @@ final class GrapevineEndpoint {
 
     /** Returns the view, which has no members until the node is bound. */
     @ReadOperation
-    @SuppressWarnings("deprecation") // the view exposes the deprecated accessors for compatibility
     public View view() {
-        NodeState state = grapevine.state();
-        if (state == NodeState.NEW) {
+        JoinState state = grapevine.currentState();
+        if (state == JoinState.NEW) {
             return new View(grapevine.cluster(), state, null, null, null, List.of(), null, List.of(), null);
         }
         List<MemberView> members = grapevine.members().stream().map(this::shown).toList();
-        JoinState join = grapevine.currentJoinState().orElse(null);
+        JoinState join = state == JoinState.BOUND ? null : state;
         MemberView self = shown(grapevine.self());
         HealthView health = HealthView.of(grapevine.currentHealth());
         return new View(
                 grapevine.cluster(),
-                state,
+                lifecycle(state),
                 join,
                 health,
                 self,
                 members,
-                grapevine.currentFilling(),
+                FillingView.of(grapevine.initialSync()),
                 grapevine.latestComparisons().stream().map(ComparisonView::of).toList(),
                 grapevine.currentStorage().orElse(null));
     }
@@ -60,6 +58,14 @@ final class GrapevineEndpoint {
                         || candidate.name().equals(member))
                 .toList();
         return found.size() == 1 ? shown(found.get(0)) : null;
+    }
+
+    /** The field {@code state} does not say whether a node that has joined has found peers. */
+    static JoinState lifecycle(JoinState state) {
+        return switch (state) {
+            case NEW, BOUND, LEFT, STOPPED -> state;
+            default -> JoinState.JOINED;
+        };
     }
 
     private MemberView shown(Member member) {
@@ -75,12 +81,12 @@ final class GrapevineEndpoint {
     /** The nullable components are absent until the node is bound, and {@code storage} also if there is none. */
     record View(
             String cluster,
-            NodeState state,
+            JoinState state,
             @Nullable JoinState joinState,
             @Nullable HealthView health,
             @Nullable MemberView self,
             List<MemberView> members,
-            @Nullable Filling filling,
+            @Nullable FillingView filling,
             List<ComparisonView> comparisons,
             @Nullable StorageStatus storage) {}
 

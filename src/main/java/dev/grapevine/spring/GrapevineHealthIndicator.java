@@ -3,10 +3,9 @@ package dev.grapevine.spring;
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.NodeHealth;
-import dev.grapevine.observe.NodeState;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.replicated.InitialSync;
+import dev.grapevine.spring.support.FillingView;
 import dev.grapevine.spring.support.HealthDetails;
 import org.springframework.boot.health.contributor.AbstractReactiveHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
@@ -55,10 +54,9 @@ public final class GrapevineHealthIndicator extends AbstractReactiveHealthIndica
     }
 
     @Override
-    @SuppressWarnings("deprecation") // the details expose the deprecated state for compatibility
     protected Mono<Health> doHealthCheck(Health.Builder builder) {
-        NodeState state = grapevine.state();
-        builder.withDetail("cluster", grapevine.cluster()).withDetail("state", state);
+        JoinState state = grapevine.currentState();
+        builder.withDetail("cluster", grapevine.cluster()).withDetail("state", GrapevineEndpoint.lifecycle(state));
         grapevine.currentStorage().ifPresent(storage -> builder.withDetail("storage", storage));
         InitialSync sync = grapevine.initialSync();
         if (!sync.unmetConditions().isEmpty()) {
@@ -73,25 +71,22 @@ public final class GrapevineHealthIndicator extends AbstractReactiveHealthIndica
         return switch (state) {
             case NEW, BOUND, LEFT -> Mono.just(builder.outOfService().build());
             case STOPPED -> Mono.just(builder.down().build());
-            case JOINED -> Mono.just(joined(builder));
+            default -> Mono.just(joined(builder, state, sync));
         };
     }
 
-    @SuppressWarnings("deprecation") // the detail "filling" keeps its fields and values
-    private Health joined(Health.Builder builder) {
-        JoinState join = grapevine.currentState();
+    private Health joined(Health.Builder builder, JoinState join, InitialSync sync) {
         NodeHealth health = grapevine.currentHealth();
-        Filling filling = grapevine.currentFilling();
-        if (filling.stage() != Filling.Stage.FILLED) {
-            builder.withDetail("filling", filling);
+        if (sync.stage() != InitialSync.Stage.COMPLETE) {
+            builder.withDetail("filling", FillingView.of(sync));
         }
-        builder.status(filling.isReady() ? Status.UP : Status.OUT_OF_SERVICE)
+        builder.status(sync.isReady() ? Status.UP : Status.OUT_OF_SERVICE)
                 .withDetail("self", grapevine.self().toString())
                 .withDetail("members", grapevine.members().size())
                 .withDetail("joinState", join)
                 .withDetail("score", health.score())
                 .withDetail("isolated", health.isolated());
-        if (!filling.refusals().isEmpty()) {
+        if (!sync.refusals().isEmpty()) {
             builder.withDetail("seeds", "refused");
         } else if (join == JoinState.SEEKING || join == JoinState.ISOLATED) {
             builder.withDetail("seeds", "unreachable");

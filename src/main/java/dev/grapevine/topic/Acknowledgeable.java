@@ -47,7 +47,5 @@ public interface Acknowledgeable<T> {
      *
      * @return whether the call took effect, as for {@link #acknowledge()}
      */
-    default boolean giveUp() {
-        return reject();
-    }
+    boolean giveUp();
 }

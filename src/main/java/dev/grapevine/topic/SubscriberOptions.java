@@ -1,111 +1,76 @@
 package dev.grapevine.topic;
 
+import static dev.grapevine.internal.Arguments.check;
+
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Scheduler;
 
 /**
  * Options for the subscriptions of a topic: {@code topic.with(SubscriberOptions.defaults().withStart(Start.RETAINED))}.
  *
- * <p>A duration longer than about 146 years is treated as infinite. See {@code docs/reference/topics.md#subscriber-options}
+ * <p>Instances are immutable. A duration longer than about 146 years is treated as infinite. See {@code docs/reference/topics.md#subscriber-options}
  * for a table of all options and their defaults.
- *
- * @param start the start position; default {@link Start#NOW}
- * @param scheduler the scheduler that calls the subscriber, see {@link Topic#deliverOn}; null (the default) for the
- *     node's delivery threads
- * @param undecodable the callback for messages that the codec fails to decode; null (the default) to log them
- * @param acknowledge holds the buffer and the retry limits; use the methods of this type, such as {@link #buffer()} and
- *     {@link #withMaxAttempts}, to read and change them
- * @param maxRedeliveryDelay the same as {@link #maxBackoff()}
- * @param stallTimeout see {@link #withBackpressure}; null (the default) for no backpressure
- * @param ownMessages whether the subscriber receives what its own node publishes; default true
  */
-@SuppressWarnings("deprecation") // a released record keeps its components
-public record SubscriberOptions(
-        Start start,
-        @Nullable Scheduler scheduler,
-        @Nullable UndecodableHandler undecodable,
-        AcknowledgeOptions acknowledge,
-        Duration maxRedeliveryDelay,
-        @Nullable Duration stallTimeout,
-        boolean ownMessages) {
+public final class SubscriberOptions {
 
     /**
      * The default {@link #buffer()}: messages wait in the node's shared backlog, which is bounded in bytes. The backlog
      * drops the oldest messages, so with another overflow strategy this value stands for {@value Topic#DEFAULT_BUFFER}
      * messages.
      */
-    public static final int SHARED_BACKLOG = AcknowledgeOptions.SHARED_BACKLOG;
+    public static final int SHARED_BACKLOG = Integer.MAX_VALUE;
 
     private static final int MAX_BUFFER = 1 << 20;
-
-    /**
-     * The default options, but with a {@linkplain #withMaxRetryTime retry time} of 5 minutes.
-     *
-     * @deprecated use {@link #defaults()}
-     */
-    @Deprecated(since = "0.4.0")
-    public static final SubscriberOptions DEFAULT = new SubscriberOptions(
-            Start.NOW,
-            null,
-            null,
-            AcknowledgeOptions.DEFAULT
-                    .withMaxUnacknowledged(1)
-                    .withRedelivery(Duration.ofMillis(200), 10, AcknowledgeOptions.DEFAULT.retention()),
-            Duration.ofSeconds(10));
-
+    private static final int MAX_UNACKNOWLEDGED = 65_536;
+    private static final int DEFAULT_ATTEMPTS = 10;
     private static final Duration UNLIMITED = ChronoUnit.FOREVER.getDuration();
+    private static final SubscriberOptions DEFAULTS = new SubscriberOptions(new Values());
 
-    /**
-     * The retry time while the user has chosen neither it nor the attempts, so that a default does not override the limit
-     * that is chosen. A released record cannot take a component for this.
-     */
-    private static final Duration NO_LIMIT_CHOSEN = UNLIMITED.minusNanos(1);
+    /** Changed only before the options that hold them are constructed. */
+    private static final class Values implements Cloneable {
+        Start start = Start.NOW;
 
-    private static final SubscriberOptions DEFAULTS = DEFAULT.withMaxRetryTime(NO_LIMIT_CHOSEN);
+        @Nullable Scheduler scheduler;
 
-    /**
-     * Validates the options.
-     *
-     * @throws IllegalArgumentException if the buffer size, a redelivery delay or the stall timeout is out of range
-     */
-    public SubscriberOptions {
-        if (acknowledge.buffer() < 1 || (acknowledge.buffer() > MAX_BUFFER && acknowledge.buffer() != SHARED_BACKLOG)) {
-            throw new IllegalArgumentException(
-                    "buffer must be between 1 and " + MAX_BUFFER + " messages, but was " + acknowledge.buffer());
+        @Nullable UndecodableHandler undecodable;
+
+        @Nullable Duration stallTimeout;
+
+        boolean ownMessages = true;
+        int buffer = SHARED_BACKLOG;
+        Overflow overflow = Overflow.DROP_OLDEST;
+        int maxUnacknowledged = 1;
+        Duration timeout = Duration.ofSeconds(30);
+        Duration minBackoff = Duration.ofMillis(200);
+        Duration maxBackoff = Duration.ofSeconds(10);
+
+        // Null until chosen, so that the default of one limit does not override the other.
+        @Nullable Integer maxAttempts;
+
+        @Nullable Duration maxRetryTime;
+
+        Values copy() {
+            try {
+                return (Values) clone();
+            } catch (CloneNotSupportedException impossible) {
+                throw new AssertionError(impossible);
+            }
         }
-        if (maxRedeliveryDelay.compareTo(acknowledge.redeliveryDelay()) < 0) {
-            throw new IllegalArgumentException("maxRedeliveryDelay must be at least redeliveryDelay ("
-                    + acknowledge.redeliveryDelay() + "), but was " + maxRedeliveryDelay);
-        }
-        if (stallTimeout != null && (stallTimeout.isNegative() || stallTimeout.isZero())) {
-            throw new IllegalArgumentException("stallTimeout must be positive, but was " + stallTimeout);
-        }
+    }
+
+    private final Values values;
+
+    private SubscriberOptions(Values values) {
+        this.values = values;
     }
 
     /** {@return the default options} */
     public static SubscriberOptions defaults() {
         return DEFAULTS;
-    }
-
-    /**
-     * Creates options without backpressure that include the node's own messages.
-     *
-     * @param start see {@link #start()}
-     * @param scheduler see {@link #scheduler()}
-     * @param undecodable see {@link #undecodable()}
-     * @param acknowledge see {@link #acknowledge()}
-     * @param maxRedeliveryDelay see {@link #maxRedeliveryDelay()}
-     */
-    public SubscriberOptions(
-            Start start,
-            @Nullable Scheduler scheduler,
-            @Nullable UndecodableHandler undecodable,
-            AcknowledgeOptions acknowledge,
-            Duration maxRedeliveryDelay) {
-        this(start, scheduler, undecodable, acknowledge, maxRedeliveryDelay, null, true);
     }
 
     /**
@@ -135,9 +100,8 @@ public record SubscriberOptions(
      * @throws IllegalArgumentException if the timeout is not positive
      */
     public SubscriberOptions withBackpressure(Duration stallTimeout) {
-        Objects.requireNonNull(stallTimeout, "stallTimeout");
-        return new SubscriberOptions(
-                start, scheduler, undecodable, acknowledge, maxRedeliveryDelay, stallTimeout, ownMessages);
+        check(!stallTimeout.isNegative() && !stallTimeout.isZero(), "stallTimeout must be positive", stallTimeout);
+        return with(copy -> copy.stallTimeout = stallTimeout);
     }
 
     /**
@@ -148,8 +112,7 @@ public record SubscriberOptions(
      * @return the modified copy
      */
     public SubscriberOptions withOwnMessages(boolean ownMessages) {
-        return new SubscriberOptions(
-                start, scheduler, undecodable, acknowledge, maxRedeliveryDelay, stallTimeout, ownMessages);
+        return with(copy -> copy.ownMessages = ownMessages);
     }
 
     /**
@@ -159,8 +122,7 @@ public record SubscriberOptions(
      * @return the modified copy
      */
     public SubscriberOptions withStart(Start start) {
-        return new SubscriberOptions(
-                start, scheduler, undecodable, acknowledge, maxRedeliveryDelay, stallTimeout, ownMessages);
+        return with(copy -> copy.start = start);
     }
 
     /**
@@ -170,8 +132,7 @@ public record SubscriberOptions(
      * @return the modified copy
      */
     public SubscriberOptions withScheduler(@Nullable Scheduler scheduler) {
-        return new SubscriberOptions(
-                start, scheduler, undecodable, acknowledge, maxRedeliveryDelay, stallTimeout, ownMessages);
+        return with(copy -> copy.scheduler = scheduler);
     }
 
     /**
@@ -181,8 +142,7 @@ public record SubscriberOptions(
      * @return the modified copy
      */
     public SubscriberOptions withUndecodable(@Nullable UndecodableHandler undecodable) {
-        return new SubscriberOptions(
-                start, scheduler, undecodable, acknowledge, maxRedeliveryDelay, stallTimeout, ownMessages);
+        return with(copy -> copy.undecodable = undecodable);
     }
 
     /**
@@ -199,7 +159,14 @@ public record SubscriberOptions(
      * @return the modified copy
      */
     public SubscriberOptions withBuffer(int buffer, Overflow overflow) {
-        return with(acknowledge.withBuffer(buffer, overflow), maxRedeliveryDelay);
+        check(
+                (buffer >= 1 && buffer <= MAX_BUFFER) || buffer == SHARED_BACKLOG,
+                "buffer must be between 1 and " + MAX_BUFFER + " messages",
+                buffer);
+        return with(copy -> {
+            copy.buffer = buffer == SHARED_BACKLOG && overflow != Overflow.DROP_OLDEST ? Topic.DEFAULT_BUFFER : buffer;
+            copy.overflow = overflow;
+        });
     }
 
     /**
@@ -212,7 +179,11 @@ public record SubscriberOptions(
      * @return the modified copy
      */
     public SubscriberOptions withMaxUnacknowledged(int maxUnacknowledged) {
-        return with(acknowledge.withMaxUnacknowledged(maxUnacknowledged), maxRedeliveryDelay);
+        check(
+                maxUnacknowledged >= 1 && maxUnacknowledged <= MAX_UNACKNOWLEDGED,
+                "maxUnacknowledged must be between 1 and " + MAX_UNACKNOWLEDGED,
+                maxUnacknowledged);
+        return with(copy -> copy.maxUnacknowledged = maxUnacknowledged);
     }
 
     /**
@@ -223,7 +194,8 @@ public record SubscriberOptions(
      * @return the modified copy
      */
     public SubscriberOptions withTimeout(Duration timeout) {
-        return with(acknowledge.withTimeout(timeout), maxRedeliveryDelay);
+        check(timeout.compareTo(Duration.ofMillis(1)) >= 0, "timeout must be at least 1 ms", timeout);
+        return with(copy -> copy.timeout = timeout);
     }
 
     /**
@@ -235,7 +207,8 @@ public record SubscriberOptions(
      * @throws IllegalArgumentException if the number is out of range
      */
     public SubscriberOptions withMaxAttempts(int maxAttempts) {
-        return with(acknowledge.withRedelivery(minBackoff(), maxAttempts, maxRetryTime()), maxRedeliveryDelay);
+        check(maxAttempts >= 1, "maxAttempts must be at least 1", maxAttempts);
+        return with(copy -> copy.maxAttempts = maxAttempts);
     }
 
     /**
@@ -249,18 +222,16 @@ public record SubscriberOptions(
      * @throws IllegalArgumentException if {@code min} is negative, exceeds {@code max}, or is zero while {@code max} is not
      */
     public SubscriberOptions withBackoff(Duration min, Duration max) {
-        if (min.isNegative()) {
-            throw new IllegalArgumentException("The minimum backoff must not be negative, but was " + min);
-        }
-        if (max.compareTo(min) < 0) {
-            throw new IllegalArgumentException(
-                    "The maximum backoff must be at least the minimum of " + min + ", but was " + max);
-        }
+        check(!min.isNegative(), "The minimum backoff must not be negative", min);
+        check(max.compareTo(min) >= 0, "The maximum backoff must be at least the minimum of " + min, max);
         if (min.isZero() && !max.isZero()) {
             throw new IllegalArgumentException("A minimum backoff of zero never doubles to the maximum of " + max
                     + "; pass a positive minimum, or zero for both");
         }
-        return with(acknowledge.withRedelivery(min, maxAttempts(), acknowledge.retention()), max);
+        return with(copy -> {
+            copy.minBackoff = min;
+            copy.maxBackoff = max;
+        });
     }
 
     /**
@@ -273,84 +244,79 @@ public record SubscriberOptions(
      * @throws IllegalArgumentException if the time is negative
      */
     public SubscriberOptions withMaxRetryTime(Duration maxRetryTime) {
-        if (maxRetryTime.isNegative()) {
-            throw new IllegalArgumentException("maxRetryTime must not be negative, but was " + maxRetryTime);
-        }
-        int attempts = isLimitChosen() ? maxAttempts() : Integer.MAX_VALUE;
-        return with(acknowledge.withRedelivery(minBackoff(), attempts, maxRetryTime), maxRedeliveryDelay);
+        check(!maxRetryTime.isNegative(), "maxRetryTime must not be negative", maxRetryTime);
+        return with(copy -> copy.maxRetryTime = maxRetryTime);
     }
 
-    /**
-     * Returns a copy with the given redelivery policy.
-     *
-     * @param redeliveryDelay the minimum delay before a redelivery; may be zero
-     * @param maxRedeliveryDelay see {@link #maxRedeliveryDelay()}; pass {@code redeliveryDelay} for a fixed delay
-     * @param maxAttempts the maximum number of delivery attempts per message
-     * @return the modified copy
-     * @deprecated use {@link #withBackoff} and {@link #withMaxAttempts}
-     */
-    @Deprecated(since = "0.4.0")
-    public SubscriberOptions withRedelivery(Duration redeliveryDelay, Duration maxRedeliveryDelay, int maxAttempts) {
-        return with(acknowledge.withRedelivery(redeliveryDelay, maxAttempts, maxRetryTime()), maxRedeliveryDelay);
+    /** {@return the start position; default {@link Start#NOW}} */
+    public Start start() {
+        return values.start;
     }
 
-    /**
-     * Returns a copy with the given acknowledgement options and a fixed redelivery delay, without backoff.
-     *
-     * @param acknowledge see {@link #acknowledge()}
-     * @return the modified copy
-     * @deprecated use the methods that {@link AcknowledgeOptions} names
-     */
-    @Deprecated(since = "0.4.0")
-    public SubscriberOptions withAcknowledge(AcknowledgeOptions acknowledge) {
-        return with(acknowledge, acknowledge.redeliveryDelay());
+    /** {@return the scheduler that {@linkplain Topic#deliverOn calls the subscriber}, or null for the delivery threads} */
+    public @Nullable Scheduler scheduler() {
+        return values.scheduler;
+    }
+
+    /** {@return the callback for messages that the codec fails to decode, or null to log them} */
+    public @Nullable UndecodableHandler undecodable() {
+        return values.undecodable;
+    }
+
+    /** {@return the stall timeout of {@linkplain #withBackpressure backpressure}, or null without backpressure} */
+    public @Nullable Duration stallTimeout() {
+        return values.stallTimeout;
+    }
+
+    /** {@return whether the subscriber receives what its own node publishes; default true} */
+    public boolean ownMessages() {
+        return values.ownMessages;
     }
 
     /** {@return the size of the subscriber's buffer in messages, or {@link #SHARED_BACKLOG}} */
     public int buffer() {
-        return acknowledge.buffer();
+        return values.buffer;
     }
 
     /** {@return the strategy to apply when the buffer is full; default {@link Overflow#DROP_OLDEST}} */
     public Overflow overflow() {
-        return acknowledge.overflow();
+        return values.overflow;
     }
 
     /** {@return the maximum number of messages that are being handled or awaiting redelivery} */
     public int maxUnacknowledged() {
-        return acknowledge.maxUnacknowledged();
+        return values.maxUnacknowledged;
     }
 
     /** {@return the timeout of one attempt} */
     public Duration timeout() {
-        return acknowledge.timeout();
+        return values.timeout;
     }
 
     /** {@return the number of attempts after which a message is given up} */
     public int maxAttempts() {
-        return acknowledge.maxAttempts();
+        return Objects.requireNonNullElse(
+                values.maxAttempts, values.maxRetryTime == null ? DEFAULT_ATTEMPTS : Integer.MAX_VALUE);
     }
 
     /** {@return the shortest delay before a retry} */
     public Duration minBackoff() {
-        return acknowledge.redeliveryDelay();
+        return values.minBackoff;
     }
 
     /** {@return the longest delay before a retry} */
     public Duration maxBackoff() {
-        return maxRedeliveryDelay;
+        return values.maxBackoff;
     }
 
     /** {@return the time after its first delivery within which a message may be retried} */
     public Duration maxRetryTime() {
-        return isLimitChosen() ? acknowledge.retention() : UNLIMITED;
+        return Objects.requireNonNullElse(values.maxRetryTime, UNLIMITED);
     }
 
-    private boolean isLimitChosen() {
-        return !acknowledge.retention().equals(NO_LIMIT_CHOSEN);
-    }
-
-    private SubscriberOptions with(AcknowledgeOptions other, Duration longest) {
-        return new SubscriberOptions(start, scheduler, undecodable, other, longest, stallTimeout, ownMessages);
+    private SubscriberOptions with(Consumer<Values> change) {
+        Values copy = values.copy();
+        change.accept(copy);
+        return new SubscriberOptions(copy);
     }
 }

@@ -108,11 +108,8 @@ public interface Topic<T> {
      * <p>Subscribers that do not use this view receive the same values without their headers.
      *
      * @return a view of the same topic, with the same subscriber options
-     * @throws UnsupportedOperationException if this is a third-party implementation that does not override this method
      */
-    default Topic<Envelope<T>> envelopes() {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support headers");
-    }
+    Topic<Envelope<T>> envelopes();
 
     /**
      * Returns a view of this topic with another codec, such as {@code Codecs.bytes()} to forward payloads unchanged.
@@ -120,11 +117,8 @@ public interface Topic<T> {
      * @param codec the codec, which must understand the topic's payloads
      * @param <U> its value type
      * @return a view of the same topic, with the same subscriber options
-     * @throws UnsupportedOperationException if this is a third-party implementation that does not override this method
      */
-    default <U> Topic<U> withCodec(Codec<U> codec) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support other codecs");
-    }
+    <U> Topic<U> withCodec(Codec<U> codec);
 
     /**
      * Publishes all values of a source in order, with backpressure.
@@ -198,11 +192,8 @@ public interface Topic<T> {
      * @param options the options, which replace all previously chosen ones
      * @return a view of the same topic
      * @throws IllegalArgumentException if {@link Start#RETAINED} is requested for a causal topic
-     * @throws UnsupportedOperationException if this is a third-party implementation that does not override this method
      */
-    default Topic<T> with(SubscriberOptions options) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support subscriber options");
-    }
+    Topic<T> with(SubscriberOptions options);
 
     /**
      * Returns a view of this topic with the given start position: {@code topic.from(Start.RETAINED).messages()}.
@@ -251,54 +242,14 @@ public interface Topic<T> {
      *     specify a buffer. It calls subscribers on a delivery thread, where blocking is allowed, unless
      *     {@link #deliverOn} selects a scheduler. It completes when the node stops
      */
-    default Flux<Message<T>> messages() {
-        return messages(DEFAULT_BUFFER, Overflow.DROP_OLDEST);
-    }
-
-    /**
-     * Streams messages like {@link #messages()}, skipping gaps, with a dedicated buffer.
-     *
-     * @param buffer the maximum number of messages buffered for this subscriber, 1 to 1,048,576, plus the same number
-     *     of critical messages. Messages larger than 48 KiB are also limited to 128 MiB in total
-     * @param overflow the strategy to apply when the buffer is full
-     * @return a stream as for {@link #messages()}, with one buffer per subscriber
-     * @deprecated use {@code with(options.withBuffer(buffer, overflow)).messages()}
-     */
-    @Deprecated(since = "0.4.0")
-    Flux<Message<T>> messages(int buffer, Overflow overflow);
+    Flux<Message<T>> messages();
 
     /**
      * Streams the messages that arrive after subscribing, with a {@link Gap} in place of missing messages.
      *
      * @return a stream as for {@link #messages()}
      */
-    default Flux<Delivery<T>> deliveries() {
-        return deliveries(DEFAULT_BUFFER, Overflow.DROP_OLDEST);
-    }
-
-    /**
-     * Streams messages and gaps like {@link #deliveries()}, with a dedicated buffer.
-     *
-     * @param buffer the buffer size, as for {@link #messages(int, Overflow)}
-     * @param overflow the strategy to apply when the buffer is full
-     * @return a stream as for {@link #messages(int, Overflow)}
-     * @deprecated use {@code with(options.withBuffer(buffer, overflow)).deliveries()}
-     */
-    @Deprecated(since = "0.4.0")
-    Flux<Delivery<T>> deliveries(int buffer, Overflow overflow);
-
-    /**
-     * Streams messages and gaps like {@link #deliveries()}, with a callback for messages that the codec fails to
-     * decode.
-     *
-     * @param buffer the buffer size, as for {@link #messages(int, Overflow)}
-     * @param overflow the strategy to apply when the buffer is full
-     * @param handler the callback that receives each undecodable message, which would otherwise be logged
-     * @return a stream as for {@link #messages(int, Overflow)}
-     * @deprecated use {@code with(options.withBuffer(buffer, overflow).withUndecodable(handler)).deliveries()}
-     */
-    @Deprecated(since = "0.4.0")
-    Flux<Delivery<T>> deliveries(int buffer, Overflow overflow, UndecodableHandler handler);
+    Flux<Delivery<T>> deliveries();
 
     /**
      * Streams messages for manual acknowledgement, and redelivers those that are rejected or not acknowledged in time.
@@ -311,19 +262,7 @@ public interface Topic<T> {
      * @return a stream as for {@link #messages()}. When the node stops, unacknowledged messages are not redelivered and
      *     rejected messages are given up
      */
-    default Flux<Acknowledgeable<T>> acknowledgeable() {
-        return acknowledgeable(SubscriberOptions.defaults().acknowledge());
-    }
-
-    /**
-     * Streams messages like {@link #acknowledgeable()}, with the given limits and a fixed redelivery delay.
-     *
-     * @param options the limit on unacknowledged messages and the redelivery policy
-     * @return a stream as for {@link #acknowledgeable()}
-     * @deprecated use {@code with(options).acknowledgeable()}; {@link AcknowledgeOptions} names the corresponding options
-     */
-    @Deprecated(since = "0.4.0")
-    Flux<Acknowledgeable<T>> acknowledgeable(AcknowledgeOptions options);
+    Flux<Acknowledgeable<T>> acknowledgeable();
 
     /**
      * Streams like {@code from(Start.RETAINED).deliveries()}, and reports where the replay of each publisher begins and
@@ -333,11 +272,8 @@ public interface Topic<T> {
      *     publisher whose messages are all new
      * @return a stream as for {@link #deliveries()}
      * @throws IllegalArgumentException if this is a causal topic
-     * @throws UnsupportedOperationException if this is a third-party implementation that does not override this method
      */
-    default Flux<Delivery<T>> replay(Consumer<? super ReplayStart> onStart) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support replay");
-    }
+    Flux<Delivery<T>> replay(Consumer<? super ReplayStart> onStart);
 
     /**
      * Streams like {@link #replay(Consumer)}, and reports the end of the history.
@@ -348,19 +284,13 @@ public interface Topic<T> {
      *     few seconds at most, and is reported as a gap. Messages that are published after the call are live
      * @return a stream as for {@link #deliveries()}
      * @throws IllegalArgumentException if this is a causal topic
-     * @throws UnsupportedOperationException if this is a third-party implementation that does not override this method
      */
-    default Flux<Delivery<T>> replay(Consumer<? super ReplayStart> onStart, Runnable onCaughtUp) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not support replay");
-    }
+    Flux<Delivery<T>> replay(Consumer<? super ReplayStart> onStart, Runnable onCaughtUp);
 
     /**
      * Returns the codec of the values.
      *
      * @return the codec with which this topic was opened, or one that wraps it for {@link #envelopes()}
-     * @throws UnsupportedOperationException if this is a third-party implementation that does not override this method
      */
-    default Codec<T> codec() {
-        throw new UnsupportedOperationException(getClass().getName() + " does not expose its codec");
-    }
+    Codec<T> codec();
 }

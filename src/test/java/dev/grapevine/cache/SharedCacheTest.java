@@ -70,7 +70,7 @@ class SharedCacheTest {
 
     private SharedCache<String> register(Grapevine grapevine, List<String> journal) {
         return new SharedCaches(grapevine, cluster.scheduler())
-                .register("prices", KEYS, key -> evict(journal, key), () -> journal.add("all"));
+                .registerTracked("prices", KEYS, key -> evict(journal, key), () -> journal.add("all"));
     }
 
     private static List<Long> counts(SharedCache<?> cache) {
@@ -93,33 +93,17 @@ class SharedCacheTest {
     }
 
     @Test
-    void aKeyIsEvictedEverywhereAtOnceAndOnceMoreASecondOrTwoLater() {
+    void aKeyIsEvictedEverywhereAtOnceAndOnlyOnce() {
         caches.get(0).evict("apple");
         assertThat(evicted).containsExactly(List.of("apple"), List.of(), List.of());
 
         cluster.advance(AT_ONCE);
         assertThat(evicted).containsOnly(List.of("apple"));
 
-        cluster.advance(Duration.ofMillis(970));
-        assertThat(evicted).containsOnly(List.of("apple"));
-
-        cluster.advance(Duration.ofMillis(1030));
-        assertThat(evicted).containsOnly(List.of("apple", "apple"));
-
         cluster.advance(Duration.ofMinutes(1));
-        assertThat(evicted).containsOnly(List.of("apple", "apple"));
+        assertThat(evicted).containsOnly(List.of("apple"));
         assertCounts(0, 1, 0, 0, 0);
         assertCounts(1, 0, 1, 0, 0);
-    }
-
-    @Test
-    void aNewValueStaysHereForASecondAndIsEvictedAtTheOthersAtOnce() {
-        caches.get(0).changed("apple");
-        cluster.advance(AT_ONCE);
-        assertThat(evicted).containsExactly(List.of(), List.of("apple"), List.of("apple"));
-
-        cluster.advance(LATER);
-        assertThat(evicted).containsExactly(List.of("apple"), List.of("apple", "apple"), List.of("apple", "apple"));
     }
 
     @Test
@@ -136,11 +120,11 @@ class SharedCacheTest {
         List<String> old = new ArrayList<>();
         List<String> next = new ArrayList<>();
         SharedCaches shared = new SharedCaches(cluster.node(1), cluster.scheduler());
-        shared.register("stock", KEYS, old::add, () -> {}).close();
-        shared.register("stock", KEYS, next::add, () -> {});
+        shared.registerTracked("stock", KEYS, old::add, () -> {}).close();
+        shared.registerTracked("stock", KEYS, next::add, () -> {});
         assertThat(shared.all()).hasSize(1);
-        SharedCache<String> there =
-                new SharedCaches(cluster.node(0), cluster.scheduler()).register("stock", KEYS, key -> {}, () -> {});
+        SharedCache<String> there = new SharedCaches(cluster.node(0), cluster.scheduler())
+                .registerTracked("stock", KEYS, key -> {}, () -> {});
         cluster.advance(LATER);
 
         there.evict("apple");
@@ -178,13 +162,13 @@ class SharedCacheTest {
     @Test
     void tooManyKeysAtATimeClearTheCache() {
         IntStream.rangeClosed(0, EvictionKeys.MAX_KEYS + 1)
-                .forEach(key -> caches.get(0).changed("key " + key));
+                .forEach(key -> caches.get(0).evictElsewhere("key " + key));
         cluster.advance(AT_ONCE);
         assertThat(evicted.get(1)).containsExactly("key 0", "all");
 
         cluster.advance(LATER);
-        assertThat(evicted.get(0)).containsExactly("all");
-        assertThat(evicted.get(1)).containsExactly("key 0", "all", "all");
+        assertThat(evicted.get(0)).isEmpty();
+        assertThat(evicted.get(1)).containsExactly("key 0", "all");
     }
 
     @Test
@@ -208,7 +192,7 @@ class SharedCacheTest {
     void aMessageThatCannotBeReadClearsTheCacheAndTheNextIsHeard() {
         List<String> journal = new ArrayList<>();
         new SharedCaches(cluster.node(1), cluster.scheduler())
-                .register("names", KEYS, journal::add, () -> journal.add("all"));
+                .registerTracked("names", KEYS, journal::add, () -> journal.add("all"));
         cluster.advance(Duration.ofSeconds(5));
         journal.clear();
 
@@ -222,9 +206,9 @@ class SharedCacheTest {
 
     @Test
     void anEvictionThatThrowsIsCountedAndTheNextIsMade() {
-        caches.get(0).changed("stubborn");
+        caches.get(0).evictElsewhere("stubborn");
         cluster.advance(AT_ONCE);
-        caches.get(0).changed("apple");
+        caches.get(0).evictElsewhere("apple");
         cluster.advance(AT_ONCE);
         assertThat(evicted.get(1)).containsExactly("stubborn", "apple");
         assertCounts(1, 0, 2, 0, 1);
@@ -238,7 +222,7 @@ class SharedCacheTest {
 
         cluster.crash(1);
         cluster.advance(Duration.ofSeconds(4));
-        assertThat(evicted.get(0)).containsExactly("all", "all");
+        assertThat(evicted.get(0)).containsExactly("all");
         assertCounts(0, 0, 0, 1, 0);
     }
 
@@ -265,7 +249,7 @@ class SharedCacheTest {
         late.partition(Set.of(0), Set.of(1, 2));
         List<String> journal = new ArrayList<>();
         new SharedCaches(late.node(0), late.scheduler())
-                .register("prices", KEYS, journal::add, () -> journal.add("all"));
+                .registerTracked("prices", KEYS, journal::add, () -> journal.add("all"));
         late.advance(Duration.ofSeconds(10));
         late.stop(2); // whatever it said
         late.advance(Duration.ofSeconds(10));
@@ -274,11 +258,11 @@ class SharedCacheTest {
         late.heal();
         late.awaitMembership(Duration.ofSeconds(60));
         late.advance(LATER);
-        assertThat(journal).containsExactly("all", "all", "all"); // one is for the gap of the stopped member
+        assertThat(journal).containsExactly("all", "all"); // one is for the gap of the stopped member
     }
 
     @Test
-    void aNewcomerIsToldToClearWhatWasChangedBeforeAndNobodyElseIs() {
+    void aNewcomerClearsItsCacheAndEvictsNothingThatWasChangedBeforeItsStart() {
         caches.get(0).evict("apple");
         cluster.stop(2);
         cluster.advance(Duration.ofSeconds(10));
@@ -288,7 +272,7 @@ class SharedCacheTest {
         cluster.awaitMembership(Duration.ofSeconds(15));
         cluster.advance(Duration.ofSeconds(5));
         assertThat(evicted.get(2)).isNotEmpty().containsOnly("all");
-        assertThat(caches.get(2).count(Event.RECEIVED)).isEqualTo(1);
+        assertThat(caches.get(2).count(Event.RECEIVED)).isZero();
         assertThat(evicted.get(0)).isEmpty();
         assertThat(evicted.get(1)).isEmpty();
     }
@@ -296,9 +280,10 @@ class SharedCacheTest {
     @Test
     void whatIsEvictedLastIsToldBeforeTheNodeStops() {
         SharedCaches last = new SharedCaches(cluster.node(0), cluster.scheduler());
-        SharedCache<String> cache = last.register("names", KEYS, key -> {}, () -> {});
+        SharedCache<String> cache = last.registerTracked("names", KEYS, key -> {}, () -> {});
         List<String> heard = new ArrayList<>();
-        new SharedCaches(cluster.node(1), cluster.scheduler()).register("names", KEYS, heard::add, () -> {});
+        new SharedCaches(cluster.node(1), cluster.scheduler()).registerTracked("names", KEYS, heard::add, () -> {});
+        cluster.advance(LATER);
         cache.evict("a");
         cache.evict("b");
         last.flush().then(cluster.node(0).stop()).subscribe();
@@ -310,9 +295,9 @@ class SharedCacheTest {
     @Test
     void aNameIsRegisteredOnce() {
         SharedCaches two = new SharedCaches(cluster.node(0), cluster.scheduler());
-        two.register("twice", Codecs.utf8(), key -> {}, () -> {});
+        two.registerTracked("twice", Codecs.utf8(), key -> {}, () -> {});
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> two.register("twice", Codecs.utf8(), key -> {}, () -> {}))
+                .isThrownBy(() -> two.registerTracked("twice", Codecs.utf8(), key -> {}, () -> {}))
                 .withMessageContaining("twice");
         assertThat(two.all()).extracting(SharedCache::name).containsExactly("twice");
     }

@@ -10,7 +10,7 @@ import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.NoResponderException;
 import dev.grapevine.request.OutcomeUnknownException;
 import dev.grapevine.request.RemoteFailureException;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.simulation.SimulatedCluster;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
@@ -108,7 +108,7 @@ class ClusterCallMetersTest {
         assertThat(gauge("grapevine.jobs.backlog")).isZero();
     }
 
-    private Service<String, String> prices(int member) {
+    private RequestService<String, String> prices(int member) {
         return cluster.node(member).service("prices", Codecs.utf8(), Codecs.utf8());
     }
 

@@ -54,7 +54,7 @@ class ClusterTopicMetersTest {
     void whatAPatternSubscriberMissesIsCountedUnderThePattern() {
         cluster.node(0)
                 .matching("orders.*", Codecs.utf8())
-                .with(SubscriberOptions.DEFAULT.withBuffer(2, Overflow.DROP_OLDEST))
+                .with(SubscriberOptions.defaults().withBuffer(2, Overflow.DROP_OLDEST))
                 .messages()
                 .concatMap(message -> Mono.never())
                 .subscribe();

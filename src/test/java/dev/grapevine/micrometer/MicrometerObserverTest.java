@@ -3,6 +3,7 @@ package dev.grapevine.micrometer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.grapevine.InitialSyncs;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
@@ -11,13 +12,13 @@ import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineObserver.DropReason;
 import dev.grapevine.protocol.frame.Lane;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Pace;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.TopicPace;
 import dev.grapevine.protocol.step.Tuning;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.tls.Distrust;
 import dev.grapevine.tls.Tls;
 import dev.grapevine.tls.TlsStatus;
@@ -107,13 +108,13 @@ class MicrometerObserverTest {
     void howFarTheNodeIsFilledAndWhatItLeftBehindIsShown() {
         observer.bindTo(registry);
         assertThat(registry.get("grapevine.maps.ready").gauge().value()).isZero();
-        observer.fillingChanged(new Filling(Filling.Stage.FILLING, List.of("carts"), 5, 9));
+        observer.initialSyncChanged(InitialSyncs.of(InitialSync.Stage.SYNCING, List.of("carts"), 5, 9));
         assertThat(registry.get("grapevine.maps.ready").gauge().value()).isZero();
         assertThat(registry.get("grapevine.maps.filling.entries").gauge().value())
                 .isEqualTo(5);
         assertThat(registry.get("grapevine.maps.filling.expected").gauge().value())
                 .isEqualTo(9);
-        observer.fillingChanged(Filling.FILLED);
+        observer.initialSyncChanged(InitialSyncs.COMPLETE);
         assertThat(registry.get("grapevine.maps.ready").gauge().value()).isEqualTo(1);
         observer.leftBehind(3);
         assertThat(registry.get("grapevine.maps.left.behind").functionCounter().count())

@@ -13,7 +13,7 @@ import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.RemoteFailureException;
 import dev.grapevine.request.RequestException;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.test.LoopbackCluster;
 import dev.grapevine.topic.Envelope;
 import dev.grapevine.topic.Gap;
@@ -68,7 +68,7 @@ class MicrometerTracingTest {
             .tracing(tracing)
             .build();
     private final Topic<String> orders = node.topic("orders", Codecs.utf8());
-    private final Service<String, String> prices = node.service("prices", Codecs.utf8(), Codecs.utf8());
+    private final RequestService<String, String> prices = node.service("prices", Codecs.utf8(), Codecs.utf8());
 
     private volatile String baggage;
 
@@ -171,8 +171,9 @@ class MicrometerTracingTest {
     @Test
     void aHandlerWithBackpressureStillPublishesToItsOwnTopic() {
         Sinks.Empty<Void> published = Sinks.empty();
-        Topic<String> paced = orders.with(
-                SubscriberOptions.DEFAULT.withBuffer(4, Overflow.DROP_OLDEST).withBackpressure(Duration.ofMinutes(5)));
+        Topic<String> paced = orders.with(SubscriberOptions.defaults()
+                .withBuffer(4, Overflow.DROP_OLDEST)
+                .withBackpressure(Duration.ofMinutes(5)));
         Mono<Void> burst = Flux.range(0, 2_000)
                 .concatMap(i -> orders.publish("x".repeat(10_000)))
                 .then();
@@ -190,7 +191,9 @@ class MicrometerTracingTest {
     @Test
     void eachFailedAttemptEndsWithItsErrorAndTheMessageIsUnhandled() {
         Error failure = new StackOverflowError();
-        var unhandled = orders.with(SubscriberOptions.DEFAULT.withRedelivery(Duration.ZERO, Duration.ZERO, 2))
+        var unhandled = orders.with(SubscriberOptions.defaults()
+                        .withBackoff(Duration.ZERO, Duration.ZERO)
+                        .withMaxAttempts(2))
                 .handle(message -> {
                     throw failure;
                 })
@@ -209,7 +212,7 @@ class MicrometerTracingTest {
 
     @Test
     void aGapIsStillUnhandled() {
-        var unhandled = orders.with(SubscriberOptions.DEFAULT.withBuffer(1, Overflow.DROP_OLDEST))
+        var unhandled = orders.with(SubscriberOptions.defaults().withBuffer(1, Overflow.DROP_OLDEST))
                 .handle(message -> Mono.delay(Duration.ofMillis(10)))
                 .next()
                 .map(Unhandled::delivery)
@@ -223,8 +226,10 @@ class MicrometerTracingTest {
 
     @Test
     void aTopicHandlerThatTimesOutIsCancelled() {
-        var error = orders.with(
-                        SubscriberOptions.DEFAULT.withTimeout(SHORT).withRedelivery(Duration.ZERO, Duration.ZERO, 1))
+        var error = orders.with(SubscriberOptions.defaults()
+                        .withTimeout(SHORT)
+                        .withBackoff(Duration.ZERO, Duration.ZERO)
+                        .withMaxAttempts(1))
                 .handle(message -> Mono.never())
                 .next()
                 .map(Unhandled::error)

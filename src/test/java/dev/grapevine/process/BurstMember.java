@@ -87,7 +87,7 @@ final class BurstMember {
                         .subscribe();
             case "deliveries" -> topic.deliveries().subscribe(consumer);
             case "backpressure" ->
-                topic.with(SubscriberOptions.DEFAULT.withBackpressure(Duration.ofSeconds(30)))
+                topic.with(SubscriberOptions.defaults().withBackpressure(Duration.ofSeconds(30)))
                         .messages()
                         .subscribe(consumer);
             default -> topic.messages().subscribe(consumer);

@@ -8,7 +8,7 @@ import dev.grapevine.queue.Job;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.Request;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -61,7 +61,7 @@ final class CallMember {
 
     private final Grapevine node;
     private final CallJournal journal;
-    private final Service<String, String> service;
+    private final RequestService<String, String> service;
     private final WorkQueue<String> queue;
     private final AtomicBoolean holdsNextJob = new AtomicBoolean();
     private final Mono<Void> load = Mono.when(repeat(this::request, OPEN_REQUESTS), repeat(this::send, OPEN_JOBS))

@@ -6,7 +6,7 @@ import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.handler.GrapevineResponder;
 import dev.grapevine.spring.handler.GrapevineWorker;
@@ -134,7 +134,7 @@ class DeployedApplication {
     }
 
     @Bean
-    Service<String, Price> prices(Grapevine grapevine, GrapevineJson json) {
+    RequestService<String, Price> prices(Grapevine grapevine, GrapevineJson json) {
         return grapevine.service("prices", json.codec(String.class), json.codec(Price.class));
     }
 
@@ -213,7 +213,7 @@ class DeployedApplication {
     }
 
     @RestController
-    record PriceController(Service<String, Price> service, EffectLog.Writer effects) {
+    record PriceController(RequestService<String, Price> service, EffectLog.Writer effects) {
 
         @PostMapping("/prices/{item}")
         Mono<String> request(@PathVariable("item") String item) {

@@ -7,6 +7,7 @@ import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.Collections;
@@ -48,7 +49,9 @@ final class LoadedMember {
     LoadedMember(Grapevine node, Consumer<String> tell) {
         this.tell = tell;
         topic = node.topic("load", Codecs.byteArray());
-        topic.deliveries(BUFFER, Overflow.DROP_OLDEST).subscribe(this::take);
+        topic.with(SubscriberOptions.defaults().withBuffer(BUFFER, Overflow.DROP_OLDEST))
+                .deliveries()
+                .subscribe(this::take);
     }
 
     private void take(Delivery<byte[]> delivery) {

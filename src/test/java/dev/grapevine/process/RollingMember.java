@@ -15,9 +15,9 @@ import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
-import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -135,7 +135,7 @@ final class RollingMember {
         this.seen = seen;
         small = listenedTo(node.topic("small", Codecs.utf8()));
         large = listenedTo(node.topic("large", Codecs.utf8()));
-        causal = listenedTo(node.topic("causal", Codecs.utf8(), Order.CAUSAL));
+        causal = listenedTo(node.causalTopic("causal", Codecs.utf8()));
         map = node.map("written", Codecs.utf8());
     }
 
@@ -270,7 +270,9 @@ final class RollingMember {
     }
 
     private Topic<String> listenedTo(Topic<String> topic) {
-        topic.deliveries(Topic.DEFAULT_BUFFER, Overflow.DROP_OLDEST).subscribe(this::take);
+        topic.with(SubscriberOptions.defaults().withBuffer(Topic.DEFAULT_BUFFER, Overflow.DROP_OLDEST))
+                .deliveries()
+                .subscribe(this::take);
         return topic;
     }
 

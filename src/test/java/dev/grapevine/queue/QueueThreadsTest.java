@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.Await;
 import dev.grapevine.BlockingHandler;
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.test.LoopbackCluster;
 import java.time.Duration;
 import java.util.List;
@@ -55,7 +55,7 @@ class QueueThreadsTest {
 
     @Test
     void jobsMayBlockOnRequestsAndOnOtherJobs() {
-        Service<String, String> echo = cluster.node(0).service("echo", Codecs.utf8(), Codecs.utf8());
+        RequestService<String, String> echo = cluster.node(0).service("echo", Codecs.utf8(), Codecs.utf8());
         echo.serve(request -> Mono.just(request.value())).block(PATIENCE);
         queue(0, "inner").work(blocking::handle).block(PATIENCE);
         queue(0, "outer")

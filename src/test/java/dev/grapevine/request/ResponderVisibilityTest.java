@@ -111,7 +111,7 @@ class ResponderVisibilityTest {
         return service(node).request("who");
     }
 
-    private static Service<String, String> service(Grapevine node) {
+    private static RequestService<String, String> service(Grapevine node) {
         return node.service("identity", Codecs.utf8(), Codecs.utf8());
     }
 

@@ -135,11 +135,11 @@ class ServiceLoadTest {
         return payload;
     }
 
-    private Service<byte[], byte[]> binary(int node) {
+    private RequestService<byte[], byte[]> binary(int node) {
         return cluster.node(node).service("binary", Codecs.byteArray(), Codecs.byteArray());
     }
 
-    private Service<String, String> text(int node) {
+    private RequestService<String, String> text(int node) {
         return cluster.node(node).service("text", Codecs.utf8(), Codecs.utf8());
     }
 }

@@ -38,7 +38,7 @@ class ServiceTest {
         cluster.awaitMembership(LIMIT);
     }
 
-    private Service<String, String> at(int member) {
+    private RequestService<String, String> at(int member) {
         return cluster.node(member).service("echo", Codecs.utf8(), Codecs.utf8());
     }
 
@@ -137,7 +137,7 @@ class ServiceTest {
     @Test
     void anOverloadedResponderKeepsItsThroughputWhenARequestTakesMostOfItsTimeout() {
         await(at(1).serve(70, request -> after(700, "ok"))); // 100 requests per second
-        Service<String, String> brief = at(0).with(CallOptions.defaults().withTimeout(Duration.ofSeconds(1)));
+        RequestService<String, String> brief = at(0).with(CallOptions.defaults().withTimeout(Duration.ofSeconds(1)));
 
         Flux<String> replies = Flux.interval(Duration.ofMillis(5), cluster.scheduler())
                 .take(4_000)
@@ -210,7 +210,7 @@ class ServiceTest {
     @Test
     void aVanishedMemberDoesNotDelayKeyedCallsAmongTheOthers() {
         serveName(1);
-        Service<String, String> keyed = at(0).with(CallOptions.defaults().withKey("apple"));
+        RequestService<String, String> keyed = at(0).with(CallOptions.defaults().withKey("apple"));
         await(keyed.request("price"));
         cluster.faults().isolate(2, Set.of());
 
@@ -235,7 +235,7 @@ class ServiceTest {
         assertThat(await(at(0).requestAll("").collectList())).isEmpty();
 
         serveName(1);
-        Service<String, String> other =
+        RequestService<String, String> other =
                 at(0).with(CallOptions.defaults().withMember(cluster.node(2).self()));
 
         assertThat(errorOf(other.request(""), Duration.ofMillis(100)))
@@ -273,7 +273,7 @@ class ServiceTest {
         await(cluster.node(1)
                 .service("raw", Codecs.bytes(), Codecs.bytes())
                 .serve(request -> Flux.just(invalid, invalid)));
-        Service<String, String> raw = cluster.node(0).service("raw", Codecs.utf8(), Codecs.utf8());
+        RequestService<String, String> raw = cluster.node(0).service("raw", Codecs.utf8(), Codecs.utf8());
 
         assertThat(errorOf(
                         cluster.node(0)
@@ -458,7 +458,7 @@ class ServiceTest {
     @Test
     void aStopLetsAHandlerFinishItsNestedCallsAndRefusesOthers() {
         await(cluster.node(2).service("inner", Codecs.utf8(), Codecs.utf8()).serve(request -> Mono.just("inner")));
-        Service<String, String> inner = cluster.node(1).service("inner", Codecs.utf8(), Codecs.utf8());
+        RequestService<String, String> inner = cluster.node(1).service("inner", Codecs.utf8(), Codecs.utf8());
         serve(1, request -> after(2_000, "").flatMap(inner::request));
         Mono<String> call = at(0).request("").cache();
         call.subscribe();
@@ -493,10 +493,10 @@ class ServiceTest {
                         .withOverlay(overlay -> overlay.withMaxPeers(4).withViews(views -> views.withViews(4, 12))))
                 .start();
         large.awaitMembership(LIMIT);
-        Function<Integer, Service<String, String>> echo =
+        Function<Integer, RequestService<String, String>> echo =
                 member -> large.node(member).service("echo", Codecs.utf8(), Codecs.utf8());
         large.await(echo.apply(11).serve(request -> Mono.just("")), LIMIT);
-        Service<String, String> patient =
+        RequestService<String, String> patient =
                 echo.apply(0).with(CallOptions.defaults().withTimeout(LIMIT));
         large.advance(Duration.ofSeconds(30));
         large.partition(Set.of(0), Set.copyOf(IntStream.range(1, 12).boxed().toList()));

@@ -44,7 +44,7 @@ class ServiceThreadsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, MANY, Service.DEFAULT_CONCURRENCY})
+    @ValueSource(ints = {1, MANY, RequestService.DEFAULT_CONCURRENCY})
     void blockingHandlersReachTheirConcurrencyAndNeverExceedIt(int concurrency) {
         service(0, "slow")
                 .serve(concurrency, request -> blocking.handle(request.value()))
@@ -203,7 +203,7 @@ class ServiceThreadsTest {
     @Test
     void callersThatBlockOnTheirRepliesDoNotDelayOtherCallers() {
         service(0, "echo").serve(request -> Mono.just(request.value())).block(PATIENCE);
-        Service<String, String> echo = service(1, "echo");
+        RequestService<String, String> echo = service(1, "echo");
         for (int i = 0; i < 4; i++) {
             echo.request("v").flatMap(blocking::handle).subscribe();
             echo.stream("v").flatMap(blocking::handle).subscribe();
@@ -242,7 +242,7 @@ class ServiceThreadsTest {
         }
     }
 
-    private Service<String, String> service(int node, String name) {
+    private RequestService<String, String> service(int node, String name) {
         return cluster.node(node).service(name, Codecs.utf8(), Codecs.utf8());
     }
 }

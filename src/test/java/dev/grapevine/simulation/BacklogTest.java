@@ -80,10 +80,10 @@ class BacklogTest {
     void subscribersShareTheStoredMessagesAndReleaseThemWhenTheyCancel() {
         FlowScenario s = withBudget(2);
         List<Reader> readers = Stream.of(
-                        SubscriberOptions.DEFAULT,
-                        SubscriberOptions.DEFAULT,
-                        SubscriberOptions.DEFAULT.withOwnMessages(false),
-                        SubscriberOptions.DEFAULT.withStart(Start.RETAINED))
+                        SubscriberOptions.defaults(),
+                        SubscriberOptions.defaults(),
+                        SubscriberOptions.defaults().withOwnMessages(false),
+                        SubscriberOptions.defaults().withStart(Start.RETAINED))
                 .map(options -> s.stuck(s.topic(1).with(options)))
                 .toList();
         s.pass(1);
@@ -131,7 +131,8 @@ class BacklogTest {
     void anExplicitBufferKeepsItsSizeWhateverTheBudget() {
         FlowScenario s = withBudget(1);
         List<Reader> readers = Stream.of(Topic.DEFAULT_BUFFER, 5_000)
-                .map(size -> s.stuck(s.topic(1).with(SubscriberOptions.DEFAULT.withBuffer(size, Overflow.DROP_OLDEST))))
+                .map(size ->
+                        s.stuck(s.topic(1).with(SubscriberOptions.defaults().withBuffer(size, Overflow.DROP_OLDEST))))
                 .toList();
         s.time(s.topic(0).publishAll(burst(6_000, KIB)));
         s.pass(1);
@@ -145,7 +146,7 @@ class BacklogTest {
     @Test
     void excludedOwnMessagesTakeNoSpace() {
         FlowScenario s = withBudget(1);
-        Reader reader = s.stuck(s.topic(1).with(SubscriberOptions.DEFAULT.withOwnMessages(false)));
+        Reader reader = s.stuck(s.topic(1).with(SubscriberOptions.defaults().withOwnMessages(false)));
         s.time(s.topic(0).publishAll(burst(500, KIB)));
         s.pass(1);
 
@@ -179,7 +180,8 @@ class BacklogTest {
         FlowScenario s = withBudget(64);
         s.read(s.topic(0), 0); // a burst would wait for its only receiver
         s.topic(1)
-                .messages(1, Overflow.DROP_NEWEST)
+                .with(SubscriberOptions.defaults().withBuffer(1, Overflow.DROP_NEWEST))
+                .messages()
                 .concatMap(message -> Mono.never())
                 .subscribe();
 

@@ -40,7 +40,8 @@ import reactor.test.StepVerifier;
 @Tag("ci")
 class BackpressureTest {
 
-    private static final SubscriberOptions PACED = SubscriberOptions.DEFAULT.withBackpressure(Duration.ofSeconds(10));
+    private static final SubscriberOptions PACED =
+            SubscriberOptions.defaults().withBackpressure(Duration.ofSeconds(10));
 
     private static SimulatedClusterBuilder members(int count) {
         return SimulatedCluster.builder().members(count).backlogBytes(MIB);
@@ -252,7 +253,7 @@ class BackpressureTest {
     void subscribersThatPublishToTheirOwnTopicDoNotWaitForThemselvesOrEachOther(String style) {
         FlowScenario s = new FlowScenario(members(3));
         for (int node = 0; node < 2; node++) {
-            echo(s, s.topic(node).with(SubscriberOptions.DEFAULT.withBackpressure(Duration.ofHours(1))), style);
+            echo(s, s.topic(node).with(SubscriberOptions.defaults().withBackpressure(Duration.ofHours(1))), style);
         }
         Reader reader = s.read(s.topic(2).with(PACED), 0);
         s.pass(1);

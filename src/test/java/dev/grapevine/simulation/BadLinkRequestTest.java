@@ -5,7 +5,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +35,7 @@ class BadLinkRequestTest {
         return cluster;
     }
 
-    private static Service<byte[], byte[]> service(SimulatedCluster cluster, int member, String name) {
+    private static RequestService<byte[], byte[]> service(SimulatedCluster cluster, int member, String name) {
         return cluster.node(member).service(name, Codecs.byteArray(), Codecs.byteArray());
     }
 

@@ -10,7 +10,7 @@ import dev.grapevine.queue.DeadLetter;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.CallOptions;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -44,7 +44,7 @@ class CallHeaderSimulationTest {
     void requestsAndStreamsCarryHeadersWhateverTheirSize(int responder, int length) {
         serve(responder);
         String value = "x".repeat(length);
-        Service<String, String> withTenant = service(0).with(WITH_TENANT);
+        RequestService<String, String> withTenant = service(0).with(WITH_TENANT);
 
         assertThat(cluster.await(withTenant.request(value), PATIENCE)).isEqualTo(value);
         assertThat(cluster.await(service(0).request(value), PATIENCE)).isEqualTo(value);
@@ -130,7 +130,7 @@ class CallHeaderSimulationTest {
     @ValueSource(ints = {0, 1})
     void bytesThatAHandlerPassesOnCarryNoHeaders(int member) {
         serve(2);
-        Service<Bytes, String> next = cluster.node(member).service("s", Codecs.bytes(), Codecs.utf8());
+        RequestService<Bytes, String> next = cluster.node(member).service("s", Codecs.bytes(), Codecs.utf8());
         cluster.await(
                 cluster.node(member)
                         .service("front", Codecs.bytes(), Codecs.utf8())
@@ -164,7 +164,7 @@ class CallHeaderSimulationTest {
         return Mono.fromRunnable(() -> seen.add(headers));
     }
 
-    private Service<String, String> service(int member) {
+    private RequestService<String, String> service(int member) {
         return cluster.node(member).service("s", Codecs.utf8(), Codecs.utf8());
     }
 

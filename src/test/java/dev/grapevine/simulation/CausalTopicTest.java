@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.topic.Message;
-import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.Topic;
@@ -56,7 +55,7 @@ class CausalTopicTest {
         assertThatThrownBy(() -> cluster.node(1).topic("chat", Codecs.utf8()))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("CAUSAL");
-        assertThat(cluster.node(1).topic("chat", Codecs.utf8(), Order.CAUSAL)).isSameAs(chat(1));
+        assertThat(cluster.node(1).causalTopic("chat", Codecs.utf8())).isSameAs(chat(1));
         StepVerifier.create(chat(1).publish("urgent", Priority.CRITICAL)).verifyError(IllegalArgumentException.class);
         assertThatThrownBy(() -> chat(1).from(Start.RETAINED)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> cluster.node(1).topic("\u0002chat", Codecs.utf8()))

@@ -6,6 +6,7 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,7 +86,8 @@ class DetourTest {
 
         Given(SimulatedCluster cluster, int node) {
             topic = cluster.node(node).topic("chat", Codecs.utf8());
-            topic.deliveries(1024, Overflow.ERROR)
+            topic.with(SubscriberOptions.defaults().withBuffer(1024, Overflow.ERROR))
+                    .deliveries()
                     .filter(delivery -> !(delivery instanceof Message<String> message)
                             || !message.publisher().equals(cluster.origin(node)))
                     .subscribe(delivery ->

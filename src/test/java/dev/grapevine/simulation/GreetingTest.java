@@ -9,9 +9,9 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
-import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -136,7 +136,9 @@ class GreetingTest {
         }
 
         private Topic<String> topic(Grapevine node) {
-            return node.topic("welcome", Codecs.utf8(), kind == Kind.CAUSAL ? Order.CAUSAL : Order.PUBLISHER);
+            return kind == Kind.CAUSAL
+                    ? node.causalTopic("welcome", Codecs.utf8())
+                    : node.topic("welcome", Codecs.utf8());
         }
 
         void enter(int index, Grapevine node) {
@@ -150,14 +152,17 @@ class GreetingTest {
         }
 
         void listen(int index, Grapevine node) {
-            topic(node).deliveries(1024, Overflow.ERROR).subscribe(delivery -> {
-                if (delivery instanceof Message<String> message) {
-                    due.getOrDefault(node.self().origin(), new TreeSet<>())
-                            .remove(message.value().strip());
-                } else if (delivery instanceof Gap<String> gap) {
-                    gaps.add(gap);
-                }
-            });
+            topic(node)
+                    .with(SubscriberOptions.defaults().withBuffer(1024, Overflow.ERROR))
+                    .deliveries()
+                    .subscribe(delivery -> {
+                        if (delivery instanceof Message<String> message) {
+                            due.getOrDefault(node.self().origin(), new TreeSet<>())
+                                    .remove(message.value().strip());
+                        } else if (delivery instanceof Gap<String> gap) {
+                            gaps.add(gap);
+                        }
+                    });
         }
 
         void greet(Grapevine by, Origin whom) {

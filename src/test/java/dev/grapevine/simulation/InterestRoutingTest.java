@@ -165,7 +165,7 @@ class InterestRoutingTest {
         mute("t", Priority.NORMAL);
         List<Object> received = new ArrayList<>();
         topic(1, "t")
-                .with(SubscriberOptions.DEFAULT.withBackpressure(Duration.ofSeconds(10)))
+                .with(SubscriberOptions.defaults().withBackpressure(Duration.ofSeconds(10)))
                 .deliveries()
                 .delayElements(Duration.ofMillis(2), cluster.scheduler())
                 .subscribe(delivery -> received.add(summary(delivery)));

@@ -64,7 +64,7 @@ class JoinBatchSimulationTest {
         cluster.awaitMembership(SOON);
         cluster.advance(Duration.ofMillis(100));
         assertThat(told).containsExactly("JOINING among 1", "JOINED among 5");
-        assertThat(cluster.node(4).currentJoinState()).contains(JoinState.JOINED);
+        assertThat(cluster.node(4).currentState()).isEqualTo(JoinState.JOINED);
     }
 
     @Test

@@ -3,11 +3,12 @@ package dev.grapevine.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.NodeSettings;
+import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,7 +68,10 @@ class LargeMessagesSimulationTest {
         long[] received = new long[MEMBERS];
         for (int i = 1; i < MEMBERS; i++) {
             int node = i;
-            large(node).messages(4, Overflow.ERROR).subscribe(message -> received[node]++, cluster::broken);
+            large(node)
+                    .with(SubscriberOptions.defaults().withBuffer(4, Overflow.ERROR))
+                    .messages()
+                    .subscribe(message -> received[node]++, cluster::broken);
         }
         large(0).publishAll(Flux.<byte[]>generate(sink -> sink.next(content))).subscribe(n -> {}, cluster::broken);
         cluster.advance(Duration.ofSeconds(5));
@@ -89,7 +93,9 @@ class LargeMessagesSimulationTest {
         begin();
         List<Delivery<byte[]>> got = new ArrayList<>();
         for (int i = 1; i < MEMBERS; i++) {
-            large(i).deliveries(4, Overflow.ERROR).subscribe(got::add, cluster::broken);
+            large(i).with(SubscriberOptions.defaults().withBuffer(4, Overflow.ERROR))
+                    .deliveries()
+                    .subscribe(got::add, cluster::broken);
         }
         boolean[] done = new boolean[1];
         large(0).publishAll(Flux.range(0, 20).map(i -> content))
@@ -138,7 +144,9 @@ class LargeMessagesSimulationTest {
         begin();
         cluster.faults().bandwidth(1_000_000);
         List<Delivery<byte[]>> got = new ArrayList<>();
-        large(1).deliveries(4, Overflow.ERROR).subscribe(got::add, cluster::broken);
+        large(1).with(SubscriberOptions.defaults().withBuffer(4, Overflow.ERROR))
+                .deliveries()
+                .subscribe(got::add, cluster::broken);
         boolean[] published = new boolean[1];
 
         cluster.stop(0);
@@ -151,7 +159,7 @@ class LargeMessagesSimulationTest {
     }
 
     private boolean stopsWithin(Duration time) {
-        return cluster.runUntil(() -> cluster.node(0).state() == NodeState.STOPPED, time);
+        return cluster.runUntil(() -> cluster.node(0).currentState() == JoinState.STOPPED, time);
     }
 
     /** A member publishes a message to all others and stops at once. */
@@ -159,7 +167,9 @@ class LargeMessagesSimulationTest {
         cluster.faults().bandwidth(bytesPerSecond);
         List<Delivery<byte[]>> got = new ArrayList<>();
         for (int i = 1; i < MEMBERS; i++) {
-            large(i).deliveries(4, Overflow.ERROR).subscribe(got::add, cluster::broken);
+            large(i).with(SubscriberOptions.defaults().withBuffer(4, Overflow.ERROR))
+                    .deliveries()
+                    .subscribe(got::add, cluster::broken);
         }
         boolean[] published = new boolean[1];
         large(0).publish(content).subscribe(nothing -> {}, cluster::broken, () -> published[0] = true);
@@ -187,7 +197,8 @@ class LargeMessagesSimulationTest {
             int node = i;
             few.node(node)
                     .topic("large", Codecs.byteArray())
-                    .deliveries(4, Overflow.ERROR)
+                    .with(SubscriberOptions.defaults().withBuffer(4, Overflow.ERROR))
+                    .deliveries()
                     .subscribe(given -> {
                         boolean isWhole =
                                 given instanceof Message<byte[]> message && Arrays.equals(message.value(), content);

@@ -6,7 +6,7 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.observe.GrapevineObserver;
-import dev.grapevine.observe.NodeState;
+import dev.grapevine.protocol.step.JoinState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,7 +79,7 @@ class LeaveTest {
         assertThat(cluster.runUntil(() -> published[0], SOON)).isTrue();
         cluster.stop(3);
         cluster.advance(Duration.ofSeconds(5));
-        assertThat(cluster.node(3).state()).isEqualTo(NodeState.STOPPED);
+        assertThat(cluster.node(3).currentState()).isEqualTo(JoinState.STOPPED);
         assertThat(heard).isEqualTo(values);
         assertThat(gone).hasSize(3).allMatch(line -> line.startsWith("node-3 LEFT at "));
     }
@@ -114,7 +114,7 @@ class LeaveTest {
             cluster.faults().loss(0.3);
             cluster.stop(4);
             cluster.advance(Duration.ofSeconds(10));
-            assertThat(cluster.node(4).state()).as("seed %d", seed).isEqualTo(NodeState.STOPPED);
+            assertThat(cluster.node(4).currentState()).as("seed %d", seed).isEqualTo(JoinState.STOPPED);
             assertThat(gone)
                     .as("seed %d", seed)
                     .filteredOn(line -> line.startsWith("node-4"))
@@ -140,7 +140,7 @@ class LeaveTest {
         }
         cluster.advance(Duration.ofSeconds(3));
         for (int i = 0; i < 8; i++) {
-            assertThat(cluster.node(i).state()).isEqualTo(NodeState.STOPPED);
+            assertThat(cluster.node(i).currentState()).isEqualTo(JoinState.STOPPED);
         }
         assertThat(gone).noneMatch(line -> line.contains("DEAD"));
     }

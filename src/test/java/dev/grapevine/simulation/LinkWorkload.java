@@ -8,7 +8,7 @@ import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.request.CallOptions;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.simulation.LinkEvent.Kind;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
@@ -40,7 +40,7 @@ public final class LinkWorkload {
     private final Topic<String> messages;
     private final Topic<String> feed;
     private final ReplicatedMap<String, String> map;
-    private final Service<String, String> service;
+    private final RequestService<String, String> service;
     private final WorkQueue<String> jobs;
     private final AtomicLong received = new AtomicLong();
     private final AtomicLong inGaps = new AtomicLong();

@@ -6,6 +6,7 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,7 +37,10 @@ class ManyTopicsTest {
 
     private void use(int number, String... words) {
         List<Delivery<String>> given = new ArrayList<>();
-        Disposable reader = room(1, number).deliveries(16, Overflow.ERROR).subscribe(given::add);
+        Disposable reader = room(1, number)
+                .with(SubscriberOptions.defaults().withBuffer(16, Overflow.ERROR))
+                .deliveries()
+                .subscribe(given::add);
         for (String word : words) {
             room(0, number).publish(word).subscribe(nothing -> {}, cluster::broken);
         }
@@ -83,7 +87,8 @@ class ManyTopicsTest {
                 rooms.add(members.node(0).topic(name, Codecs.utf8()));
                 members.node(1)
                         .topic(name, Codecs.utf8())
-                        .deliveries(1024, Overflow.ERROR)
+                        .with(SubscriberOptions.defaults().withBuffer(1024, Overflow.ERROR))
+                        .deliveries()
                         .subscribe(delivery -> given.computeIfAbsent(name, unused -> new ArrayList<>())
                                 .add(value(delivery)));
             }

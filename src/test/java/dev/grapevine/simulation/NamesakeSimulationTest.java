@@ -282,7 +282,7 @@ class NamesakeSimulationTest {
                                 nodes.values().stream().map(Grapevine::self).toList());
                 assertThat(node.map("config", Codecs.utf8()).get(name)).isEmpty();
                 assertThat(node.map("config", Codecs.utf8()).size()).isEqualTo(1);
-                assertThat(node.currentFilling().isReady()).isTrue();
+                assertThat(node.initialSync().isReady()).isTrue();
             }
         }
 

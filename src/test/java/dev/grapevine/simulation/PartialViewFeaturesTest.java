@@ -376,7 +376,7 @@ class PartialViewFeaturesTest {
         List<String> evicted = new ArrayList<>();
         List<SharedCache<String>> caches = all().mapToObj(
                         member -> new SharedCaches(cluster.node(member), cluster.scheduler())
-                                .register("prices", Codecs.utf8(), evicted::add, () -> {}))
+                                .registerTracked("prices", Codecs.utf8(), evicted::add, () -> {}))
                 .toList();
         flow.pass(5);
 

@@ -44,7 +44,7 @@ class PatternTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(5);
     private static final SubscriberOptions BACKPRESSURE =
-            SubscriberOptions.DEFAULT.withBackpressure(Duration.ofSeconds(30));
+            SubscriberOptions.defaults().withBackpressure(Duration.ofSeconds(30));
 
     private final SimulatedCluster cluster = start();
 
@@ -75,7 +75,9 @@ class PatternTest {
     @Test
     void aTopicNameCannotStartALogLine() {
         pattern("orders.*")
-                .with(SubscriberOptions.DEFAULT.withRedelivery(Duration.ZERO, Duration.ZERO, 1))
+                .with(SubscriberOptions.defaults()
+                        .withBackoff(Duration.ZERO, Duration.ZERO)
+                        .withMaxAttempts(1))
                 .handle(message -> Mono.error(new IllegalStateException("down")))
                 .subscribe();
 
@@ -132,7 +134,8 @@ class PatternTest {
     @Test
     void ownMessagesAreDeliveredUnlessTheOptionsExcludeThem() {
         List<String> all = values(pattern("a.*"));
-        List<String> remote = values(pattern("a.*").with(SubscriberOptions.DEFAULT.withOwnMessages(false)));
+        List<String> remote =
+                values(pattern("a.*").with(SubscriberOptions.defaults().withOwnMessages(false)));
 
         await(topic(1, "a.own").publish("x"));
         publish("a.remote", "x");
@@ -158,7 +161,9 @@ class PatternTest {
     void aMessageThatIsGivenUpNamesItsTopic() {
         List<Delivery<String>> gaps = new ArrayList<>();
         pattern("a.*")
-                .with(SubscriberOptions.DEFAULT.withRedelivery(Duration.ZERO, Duration.ZERO, 2))
+                .with(SubscriberOptions.defaults()
+                        .withBackoff(Duration.ZERO, Duration.ZERO)
+                        .withMaxAttempts(2))
                 .acknowledgeable()
                 .filter(attempt -> !attempt.reject())
                 .subscribe(attempt -> gaps.add(attempt.delivery()));
@@ -191,7 +196,8 @@ class PatternTest {
     @ParameterizedTest
     @EnumSource
     void aCrashIsAnOpenEndedGapOfEachMatchingTopic(Start start) {
-        List<Delivery<String>> received = collect(pattern("a.*").with(SubscriberOptions.DEFAULT.withStart(start)));
+        List<Delivery<String>> received =
+                collect(pattern("a.*").with(SubscriberOptions.defaults().withStart(start)));
         List.of("a.b", "a.b", "other").forEach(name -> publish(name, "x"));
         await(cluster.node(0).causalTopic("a.c", Codecs.utf8()).publish("x"));
         received.clear();
@@ -207,8 +213,8 @@ class PatternTest {
     @ValueSource(strings = {"BACKLOG", "DROP_OLDEST", "DROP_NEWEST"})
     void overflowAccountsForEveryMessageOfEachTopicInOrder(String queue) {
         SubscriberOptions options = queue.equals("BACKLOG")
-                ? SubscriberOptions.DEFAULT
-                : SubscriberOptions.DEFAULT.withBuffer(10, Overflow.valueOf(queue));
+                ? SubscriberOptions.defaults()
+                : SubscriberOptions.defaults().withBuffer(10, Overflow.valueOf(queue));
         Sinks.Empty<Void> gate = Sinks.empty();
         List<Delivery<String>> received = gated(pattern("a.*").with(options), gate);
 

@@ -133,8 +133,8 @@ class ReplayHistoryTest {
         List<Object> seen = new ArrayList<>();
 
         topic(cluster, 3, "room")
-                .from(Start.RETAINED)
-                .deliveries(40, Overflow.ERROR)
+                .with(SubscriberOptions.defaults().withStart(Start.RETAINED).withBuffer(40, Overflow.ERROR))
+                .deliveries()
                 .concatMap(
                         delivery -> Mono.delay(Duration.ofMillis(30), cluster.scheduler())
                                 .thenReturn(delivery),
@@ -229,7 +229,7 @@ class ReplayHistoryTest {
         cluster.partition(Set.of(0), Set.of(2));
         List<Long> sequences = new ArrayList<>();
         topic(cluster, 2, "room")
-                .with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED).withBackpressure(Duration.ofSeconds(30)))
+                .with(SubscriberOptions.defaults().withStart(Start.RETAINED).withBackpressure(Duration.ofSeconds(30)))
                 .messages()
                 .subscribe(message -> sequences.add(message.sequence()));
         cluster.advance(Duration.ofMillis(100));
@@ -295,7 +295,7 @@ class ReplayHistoryTest {
 
         cluster.node(2)
                 .matching("inbox.*", Codecs.utf8())
-                .with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED))
+                .with(SubscriberOptions.defaults().withStart(Start.RETAINED))
                 .deliveries()
                 .subscribe(delivery -> seen.add(value(delivery).toString()));
         cluster.advance(Duration.ofSeconds(4));
@@ -322,7 +322,7 @@ class ReplayHistoryTest {
         for (int subscription = 0; subscription < 3; subscription++) {
             cluster.node(1)
                     .matching("inbox.*", Codecs.utf8())
-                    .with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED))
+                    .with(SubscriberOptions.defaults().withStart(Start.RETAINED))
                     .deliveries()
                     .subscribe(delivery -> seen.add(value(delivery)));
         }
@@ -345,7 +345,7 @@ class ReplayHistoryTest {
 
         TopicPattern<String> inboxes = cluster.node(1).matching("inbox.*", Codecs.utf8());
         inboxes.deliveries().subscribe(live::add);
-        inboxes.with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED))
+        inboxes.with(SubscriberOptions.defaults().withStart(Start.RETAINED))
                 .deliveries()
                 .subscribe(delivery -> seen.add(value(delivery)));
         cluster.advance(Duration.ofSeconds(10));

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.protocol.NodeSettings;
-import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
@@ -14,6 +13,7 @@ import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.ReplayStart;
 import dev.grapevine.topic.Start;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,8 +65,8 @@ class RetainedStartTest {
         publish(cluster, 0, 1, 3_000);
         cluster.restart(2);
         Flux<String> values = news(cluster, 2)
-                .from(Start.RETAINED)
-                .messages(64, Overflow.ERROR)
+                .with(SubscriberOptions.defaults().withStart(Start.RETAINED).withBuffer(64, Overflow.ERROR))
+                .messages()
                 .map(Message::value);
 
         StepVerifier.create(values)
@@ -101,8 +101,8 @@ class RetainedStartTest {
         publish(cluster, 0, 1, 500);
         List<String> given = new ArrayList<>();
         Flux<String> values = news(cluster, 1)
-                .from(Start.RETAINED)
-                .messages(4, Overflow.ERROR)
+                .with(SubscriberOptions.defaults().withStart(Start.RETAINED).withBuffer(4, Overflow.ERROR))
+                .messages()
                 .map(Message::value);
 
         StepVerifier.create(values.doOnNext(given::add), 0)
@@ -125,8 +125,9 @@ class RetainedStartTest {
                 cluster(2, NodeSettings.defaults().withDissemination(topics -> topics.withRetainedBytes(100 * 70)));
         publish(cluster, 0, 1, 50);
         List<Delivery<String>> given = new ArrayList<>();
-        Flux<Delivery<String>> deliveries =
-                news(cluster, 1).from(Start.RETAINED).deliveries(4, Overflow.ERROR);
+        Flux<Delivery<String>> deliveries = news(cluster, 1)
+                .with(SubscriberOptions.defaults().withStart(Start.RETAINED).withBuffer(4, Overflow.ERROR))
+                .deliveries();
 
         BaseSubscriber<Delivery<String>> subscriber = new BaseSubscriber<>() {
             @Override
@@ -164,8 +165,8 @@ class RetainedStartTest {
         SimulatedCluster cluster = cluster(3, NodeSettings.defaults());
         publish(cluster, 0, 1, 20);
         Flux<Acknowledgeable<String>> given = news(cluster, 1)
-                .from(Start.RETAINED)
-                .acknowledgeable(AcknowledgeOptions.DEFAULT.withMaxUnacknowledged(2))
+                .with(SubscriberOptions.defaults().withStart(Start.RETAINED).withMaxUnacknowledged(2))
+                .acknowledgeable()
                 .doOnNext(Acknowledgeable::acknowledge);
 
         StepVerifier.create(given.map(next -> ((Message<String>) next.delivery()).value()))
@@ -249,8 +250,8 @@ class RetainedStartTest {
         Grapevine late = cluster.node(19);
         List<String> given = new ArrayList<>();
         late.topic("news", Codecs.utf8())
-                .from(Start.RETAINED)
-                .messages(256, Overflow.ERROR)
+                .with(SubscriberOptions.defaults().withStart(Start.RETAINED).withBuffer(256, Overflow.ERROR))
+                .messages()
                 .subscribe(message -> given.add(message.value()));
         cluster.advance(Duration.ofSeconds(20));
         cluster.heal();

@@ -6,6 +6,7 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,7 +33,9 @@ class SaturatedLinkTest {
 
     private void saturate(Priority priority) {
         cluster.awaitMembership(Duration.ofSeconds(10));
-        load(1).messages(1 << 16, Overflow.ERROR).subscribe(message -> received++);
+        load(1).with(SubscriberOptions.defaults().withBuffer(1 << 16, Overflow.ERROR))
+                .messages()
+                .subscribe(message -> received++);
         cluster.faults().bandwidth(BYTES_PER_SECOND);
         load(0).publishAll(Flux.<byte[]>generate(sink -> sink.next(new byte[MESSAGE_BYTES])), priority)
                 .subscribe(nothing -> {}, cluster::broken);
@@ -86,7 +89,8 @@ class SaturatedLinkTest {
         List<byte[]> normal = new ArrayList<>();
         cluster.node(1)
                 .topic("normal", Codecs.byteArray())
-                .messages(1 << 16, Overflow.ERROR)
+                .with(SubscriberOptions.defaults().withBuffer(1 << 16, Overflow.ERROR))
+                .messages()
                 .subscribe(message -> normal.add(message.value()));
         cluster.node(0).topic("normal", Codecs.byteArray()).publishAll(endless).subscribe();
 

@@ -46,8 +46,7 @@ final class SimulatedSite {
     boolean omitsExtension;
 
     /** How long lookups take to fail while the name server is paused, or null while it answers. */
-    @Nullable
-    Duration resolverTimeout;
+    @Nullable Duration resolverTimeout;
 
     /** Whether the name server answers with an error. */
     boolean isDnsFailing;
@@ -132,7 +131,7 @@ final class SimulatedSite {
     }
 
     boolean isReadyWithin(long millis, Grapevine node) {
-        return within(millis, () -> node.currentFilling().isReady());
+        return within(millis, () -> node.initialSync().isReady());
     }
 
     private SimulatedHost host(int index) {

@@ -71,7 +71,7 @@ class StartStopPublishingTest {
     void aBurstDuringTheJoinDoesNotEscapeBackpressure() {
         FlowScenario s = withoutMemberZero(1);
         FlowScenario.Reader reader =
-                s.read(s.topic(3).with(SubscriberOptions.DEFAULT.withBackpressure(Duration.ofMinutes(1))), 1_000);
+                s.read(s.topic(3).with(SubscriberOptions.defaults().withBackpressure(Duration.ofMinutes(1))), 1_000);
         s.cluster.restart(0);
 
         assertThat(s.time(s.topic(0).publishAll(burst(40_000, KIB)))).isGreaterThan(Duration.ofSeconds(35));

@@ -7,8 +7,8 @@ import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.protocol.step.DialFailure;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.simulation.network.Acceptor;
 import dev.grapevine.simulation.network.ConnectionEnd;
@@ -64,7 +64,7 @@ class StartupReadinessTest {
             cluster.faults().bandwidth(1_000_000); // the sync outlasts the first grace period
             cluster.restart(1);
             cluster.advance(Duration.ofSeconds(6));
-            assertThat(cluster.node(1).currentFilling().stage()).isEqualTo(Filling.Stage.FILLING);
+            assertThat(cluster.node(1).initialSync().stage()).isEqualTo(InitialSync.Stage.SYNCING);
             Partition fault = cluster.faults().reject(Set.of(1), Set.of(0));
             cluster.scheduler().schedule(fault::heal, 3, TimeUnit.SECONDS);
             cluster.faults().bandwidth(100_000_000);
@@ -144,7 +144,7 @@ class StartupReadinessTest {
         Grapevine other = start(builder().seeds("node-0", "node-1", "node-2"));
         assertThat(isReadyWithin(one, PAST_TIMEOUT)).isFalse();
         assertThat(other.members()).hasSize(2);
-        assertThat(other.currentFilling().refusals()).singleElement().asString().contains("node-0", cause.name());
+        assertThat(other.initialSync().refusals()).singleElement().asString().contains("node-0", cause.name());
         context.network().conditions().latency(Duration.ofMillis(60), Duration.ZERO);
         holder.open(accepting);
         assertSyncs(one);
@@ -163,13 +163,13 @@ class StartupReadinessTest {
         assertThat(isReadyWithin(second, LIMIT)).isFalse();
         Grapevine third = start(builder().seeds("node-2"));
         assertThat(isReadyWithin(refused, PAST_TIMEOUT)).isFalse();
-        assertThat(third.currentFilling().refusals()).singleElement().asString().contains("is refused by the cluster");
+        assertThat(third.initialSync().refusals()).singleElement().asString().contains("is refused by the cluster");
         context.network().conditions().latency(Duration.ofMillis(60), Duration.ZERO);
         holder.open(accepting);
         List<Grapevine> all = List.of(refused, second, third);
         assertThat(context.runUntil(
                         () -> all.stream()
-                                .anyMatch(node -> node.currentFilling().isReady()
+                                .anyMatch(node -> node.initialSync().isReady()
                                         && map(node).size() < ENTRIES),
                         LIMIT))
                 .as("ready without the data")
@@ -239,17 +239,17 @@ class StartupReadinessTest {
     private void assertReadyAfterGrace(Grapevine node) {
         assertThat(isReadyWithin(node, Duration.ofMillis(4900))).isFalse();
         assertThat(isReadyWithin(node, Duration.ofSeconds(3))).isTrue();
-        assertThat(node.currentFilling()).isEqualTo(Filling.FILLED);
+        assertThat(node.initialSync().stage()).isEqualTo(InitialSync.Stage.COMPLETE);
     }
 
     private void assertSyncs(Grapevine node) {
         assertThat(isReadyWithin(node, LIMIT)).isTrue();
-        assertThat(node.currentFilling()).isEqualTo(Filling.FILLED);
+        assertThat(node.initialSync().stage()).isEqualTo(InitialSync.Stage.COMPLETE);
         assertThat(map(node).size()).isEqualTo(ENTRIES);
     }
 
     private boolean isReadyWithin(Grapevine node, Duration time) {
-        return context.runUntil(() -> node.currentFilling().isReady(), time);
+        return context.runUntil(() -> node.initialSync().isReady(), time);
     }
 
     private void startHolder() {

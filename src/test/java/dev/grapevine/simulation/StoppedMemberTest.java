@@ -8,6 +8,7 @@ import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.SubscriberOptions;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -108,7 +109,8 @@ class StoppedMemberTest {
             int node = i;
             cluster.node(node)
                     .topic("load", Codecs.byteArray())
-                    .deliveries(1 << 16, Overflow.ERROR)
+                    .with(SubscriberOptions.defaults().withBuffer(1 << 16, Overflow.ERROR))
+                    .deliveries()
                     .filter(delivery -> !(delivery instanceof Gap<byte[]> gap && gap.isOpenEnded()))
                     .subscribe(
                             delivery -> {

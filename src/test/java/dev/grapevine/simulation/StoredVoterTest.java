@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.TestScale;
-import dev.grapevine.protocol.step.Filling;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.storage.SyncPolicy;
@@ -196,11 +196,11 @@ class StoredVoterTest {
         at.cluster.replace(2);
         at.start(3, 4);
         at.pass(Duration.ofSeconds(30));
-        assertThat(at.cluster.node(2).currentFilling().isReady()).isFalse();
+        assertThat(at.cluster.node(2).initialSync().isReady()).isFalse();
 
         at.start(0, 1);
         at.await(at.cluster.node(2).ready());
-        assertThat(at.cluster.node(2).currentFilling()).isEqualTo(Filling.FILLED);
+        assertThat(at.cluster.node(2).initialSync().stage()).isEqualTo(InitialSync.Stage.COMPLETE);
     }
 
     @ParameterizedTest
@@ -213,7 +213,7 @@ class StoredVoterTest {
         at.cluster.disk(1).restore(backup);
 
         at.start(0, 1, 2);
-        assertThat(at.cluster.node(0).currentFilling()).isEqualTo(Filling.FILLED);
+        assertThat(at.cluster.node(0).initialSync().stage()).isEqualTo(InitialSync.Stage.COMPLETE);
         at.pass(Duration.ofSeconds(5));
         at.crash(1);
 
@@ -230,16 +230,16 @@ class StoredVoterTest {
 
         at.cluster.replace(2);
         at.pass(Duration.ofSeconds(40));
-        assertThat(at.cluster.node(2).currentFilling().missing())
+        assertThat(at.cluster.node(2).initialSync().missing())
                 .containsExactly("2 more of the expected members, which may have the stored state");
-        assertThat(at.cluster.node(2).currentFilling().refusals()).isEmpty();
+        assertThat(at.cluster.node(2).initialSync().refusals()).isEmpty();
         at.start(1);
         at.pass(Duration.ofSeconds(40));
-        assertThat(at.cluster.node(2).currentFilling().isReady()).isFalse();
+        assertThat(at.cluster.node(2).initialSync().isReady()).isFalse();
 
         at.cluster.replace(0);
         at.await(at.cluster.node(2).ready());
-        assertThat(at.cluster.node(2).currentFilling()).isEqualTo(Filling.FILLED);
+        assertThat(at.cluster.node(2).initialSync().stage()).isEqualTo(InitialSync.Stage.COMPLETE);
         assertThat(at.config(2).get("colour")).isEqualTo("red");
     }
 
@@ -276,11 +276,11 @@ class StoredVoterTest {
 
     private static void assertWaitsForTheFirst(CensusCluster at, int member) {
         at.pass(Duration.ofMinutes(1));
-        assertThat(at.cluster.node(member).currentFilling().isReady()).isFalse();
+        assertThat(at.cluster.node(member).initialSync().isReady()).isFalse();
 
         at.cluster.replace(0);
         at.await(at.cluster.node(member).ready());
-        assertThat(at.cluster.node(member).currentFilling()).isEqualTo(Filling.FILLED);
+        assertThat(at.cluster.node(member).initialSync().stage()).isEqualTo(InitialSync.Stage.COMPLETE);
         assertThat(at.config(member).get("colour")).isEqualTo("red");
     }
 
@@ -293,7 +293,7 @@ class StoredVoterTest {
 
         at.start(0, 1, 2);
 
-        assertThat(at.cluster.node(1).currentFilling()).isEqualTo(Filling.FILLED);
+        assertThat(at.cluster.node(1).initialSync().stage()).isEqualTo(InitialSync.Stage.COMPLETE);
         assertThat(at.confirms(1)).isTrue();
     }
 
@@ -305,7 +305,7 @@ class StoredVoterTest {
 
         at.start(0, 1);
 
-        assertThat(at.cluster.node(1).currentFilling()).isEqualTo(Filling.FILLED);
+        assertThat(at.cluster.node(1).initialSync().stage()).isEqualTo(InitialSync.Stage.COMPLETE);
     }
 
     @Test
@@ -317,8 +317,8 @@ class StoredVoterTest {
         at.start(0);
         at.start(1);
 
-        assertThat(at.cluster.node(0).currentFilling().stage()).isEqualTo(Filling.Stage.TIMED_OUT);
-        assertThat(at.cluster.node(1).currentFilling()).isEqualTo(Filling.FILLED);
+        assertThat(at.cluster.node(0).initialSync().stage()).isEqualTo(InitialSync.Stage.TIMED_OUT);
+        assertThat(at.cluster.node(1).initialSync().stage()).isEqualTo(InitialSync.Stage.COMPLETE);
         assertThat(at.confirms(1)).isTrue();
     }
 
@@ -326,6 +326,6 @@ class StoredVoterTest {
     void anEmptyMemberThatListsOnlyItselfIsReadyAtOnce() {
         CensusCluster at = start(1, SyncPolicy.EVERY_SECOND);
 
-        assertThat(at.cluster.node(0).currentFilling()).isEqualTo(Filling.FILLED);
+        assertThat(at.cluster.node(0).initialSync().stage()).isEqualTo(InitialSync.Stage.COMPLETE);
     }
 }

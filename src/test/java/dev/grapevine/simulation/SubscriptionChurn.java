@@ -350,10 +350,10 @@ final class SubscriptionChurn implements SubscriptionChecker.World {
 
     private static SubscriberOptions options(Kind kind) {
         return switch (kind) {
-            case BACKPRESSURE -> SubscriberOptions.DEFAULT.withBackpressure(Duration.ofSeconds(5));
-            case SMALL_BUFFER -> SubscriberOptions.DEFAULT.withBuffer(32, Overflow.DROP_OLDEST);
-            case RETAINED -> SubscriberOptions.DEFAULT.withStart(Start.RETAINED);
-            default -> SubscriberOptions.DEFAULT;
+            case BACKPRESSURE -> SubscriberOptions.defaults().withBackpressure(Duration.ofSeconds(5));
+            case SMALL_BUFFER -> SubscriberOptions.defaults().withBuffer(32, Overflow.DROP_OLDEST);
+            case RETAINED -> SubscriberOptions.defaults().withStart(Start.RETAINED);
+            default -> SubscriberOptions.defaults();
         };
     }
 

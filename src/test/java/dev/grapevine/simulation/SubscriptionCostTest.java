@@ -36,7 +36,7 @@ class SubscriptionCostTest {
             received.add(own);
             cluster.node(1)
                     .matching(user % 2 == 0 ? "user." + user + ".>" : "*." + user + ".*", Codecs.utf8())
-                    .with(SubscriberOptions.DEFAULT.withStart(start))
+                    .with(SubscriberOptions.defaults().withStart(start))
                     .deliveries()
                     .subscribe(each -> own.add(
                             each instanceof Message<String> message
@@ -64,7 +64,7 @@ class SubscriptionCostTest {
         for (int user = 0; user < USERS; user++) {
             cluster.node(1)
                     .matching("user." + user + ".>", Codecs.utf8())
-                    .with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED))
+                    .with(SubscriberOptions.defaults().withStart(Start.RETAINED))
                     .messages()
                     .subscribe(received::add);
         }

@@ -65,11 +65,12 @@ final class TopicSubscriber {
         this.way = Way.values()[random.nextInt(Way.values().length)];
         this.pause = Duration.ofMillis(random.nextInt(3) == 0 ? 1 + random.nextInt(20) : 0);
         int buffer = random.nextInt(3) == 0 ? 1 + random.nextInt(30) : Topic.DEFAULT_BUFFER;
-        this.options = SubscriberOptions.DEFAULT
+        this.options = SubscriberOptions.defaults()
                 .withStart(start)
                 .withBuffer(buffer, random.nextBoolean() ? Overflow.DROP_OLDEST : Overflow.DROP_NEWEST)
                 .withTimeout(Duration.ofMillis(500))
-                .withRedelivery(Duration.ofMillis(10), Duration.ofMillis(100), OwedStream.ATTEMPTS);
+                .withBackoff(Duration.ofMillis(10), Duration.ofMillis(100))
+                .withMaxAttempts(OwedStream.ATTEMPTS);
     }
 
     Origin life() {
@@ -111,8 +112,8 @@ final class TopicSubscriber {
     @Override
     public String toString() {
         return "subscriber of " + life + " to " + topic + " by " + way + " since " + since + ", pause " + pause + ", "
-                + options.start() + ", buffer " + options.acknowledge().buffer() + " "
-                + options.acknowledge().overflow();
+                + options.start() + ", buffer " + options.buffer() + " "
+                + options.overflow();
     }
 
     /** The publisher has seen this member join, or this subscriber was added while they saw each other. */

@@ -13,6 +13,7 @@ import dev.grapevine.protocol.tuning.TuningSettings;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -168,7 +169,8 @@ class TopicTuningTest {
             int node = i;
             cluster.node(node)
                     .topic("news", Codecs.byteArray())
-                    .deliveries(1_024, Overflow.ERROR)
+                    .with(SubscriberOptions.defaults().withBuffer(1_024, Overflow.ERROR))
+                    .deliveries()
                     .subscribe(
                             delivery -> {
                                 assertThat(delivery).isNotInstanceOf(Gap.class);

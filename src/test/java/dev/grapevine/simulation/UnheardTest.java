@@ -10,9 +10,9 @@ import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
-import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -199,7 +199,9 @@ class UnheardTest {
         List<String> causal = listen(cluster, Order.CAUSAL);
         List<Delivery<String>> critical = new ArrayList<>();
         Topic<String> alarms = cluster.node(0).topic("alarms", Codecs.utf8());
-        alarms.deliveries(16, Overflow.ERROR).subscribe(critical::add);
+        alarms.with(SubscriberOptions.defaults().withBuffer(16, Overflow.ERROR))
+                .deliveries()
+                .subscribe(critical::add);
         topic(cluster.node(1), Order.CAUSAL).publish("1").subscribe();
         cluster.node(1)
                 .topic("alarms", Codecs.utf8())
@@ -244,8 +246,13 @@ class UnheardTest {
         return cluster;
     }
 
+    private enum Order {
+        PUBLISHER,
+        CAUSAL
+    }
+
     private static Topic<String> topic(Grapevine node, Order order) {
-        return node.topic("chat", Codecs.utf8(), order);
+        return order == Order.CAUSAL ? node.causalTopic("chat", Codecs.utf8()) : node.topic("chat", Codecs.utf8());
     }
 
     private static void say(SimulatedCluster cluster, int from, int to) {
@@ -264,13 +271,17 @@ class UnheardTest {
     }
 
     private static void listen(Grapevine node, Origin publisher, Order order, List<String> given) {
-        topic(node, order).deliveries(1024, Overflow.ERROR).subscribe(delivery -> {
-            if (delivery instanceof Message<String> message
-                    && message.publisher().equals(publisher)) {
-                given.add(message.value());
-            } else if (delivery instanceof Gap<String> gap && gap.publisher().equals(publisher)) {
-                given.add(gap.isOpenEnded() ? "from " + gap.from() : gap.from() + " to " + gap.to());
-            }
-        });
+        topic(node, order)
+                .with(SubscriberOptions.defaults().withBuffer(1024, Overflow.ERROR))
+                .deliveries()
+                .subscribe(delivery -> {
+                    if (delivery instanceof Message<String> message
+                            && message.publisher().equals(publisher)) {
+                        given.add(message.value());
+                    } else if (delivery instanceof Gap<String> gap
+                            && gap.publisher().equals(publisher)) {
+                        given.add(gap.isOpenEnded() ? "from " + gap.from() : gap.from() + " to " + gap.to());
+                    }
+                });
     }
 }

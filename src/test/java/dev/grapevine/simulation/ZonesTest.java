@@ -9,6 +9,7 @@ import dev.grapevine.replicated.Replicas;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.SubscriberOptions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -147,7 +148,8 @@ class ZonesTest {
             given.add(deliveries);
             cluster.node(i)
                     .topic("news", Codecs.utf8())
-                    .deliveries(1024, Overflow.ERROR)
+                    .with(SubscriberOptions.defaults().withBuffer(1024, Overflow.ERROR))
+                    .deliveries()
                     .subscribe(deliveries::add);
         }
         return given;

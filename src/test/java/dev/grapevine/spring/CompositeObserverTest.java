@@ -3,12 +3,12 @@ package dev.grapevine.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import dev.grapevine.InitialSyncs;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.observe.GrapevineObserver.DropReason;
 import dev.grapevine.protocol.frame.Lane;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Pace;
 import dev.grapevine.protocol.step.ProtocolEvent;
@@ -17,7 +17,6 @@ import dev.grapevine.protocol.step.TopicPace;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.queue.FixedStats;
 import dev.grapevine.replicated.Comparison;
-import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.request.CallOutcome;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.storage.SyncPolicy;
@@ -73,8 +72,7 @@ class CompositeObserverTest {
         observer.memberChanged(FakeGrapevine.member(1, "a"), MemberStatus.ALIVE);
         observer.joinChanged(JoinState.JOINED);
         observer.healthChanged(NodeHealth.GOOD);
-        observer.initialSyncChanged(InitialSync.from(Filling.FILLED));
-        observer.fillingChanged(Filling.FILLED);
+        observer.initialSyncChanged(InitialSyncs.COMPLETE);
         observer.leftBehind(1);
         observer.compared(new Comparison(
                 "flags", FakeGrapevine.member(1, "a").origin(), Instant.EPOCH, 1, 2, Instant.EPOCH, null));

@@ -1,7 +1,7 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.codec.Codec;
+import dev.grapevine.InitialSyncs;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
@@ -9,19 +9,15 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.membership.Origin;
-import dev.grapevine.observe.NodeState;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.replicated.Comparison;
-import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.Distrust;
 import dev.grapevine.tls.Tls;
 import dev.grapevine.tls.TlsStatus;
-import dev.grapevine.topic.Order;
-import dev.grapevine.topic.Topic;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +31,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
 /** A node that goes through its states at once, or as the test says, and tells what it was asked for. */
-final class FakeGrapevine implements Grapevine {
+final class FakeGrapevine extends StubGrapevine {
 
     final List<Member> members = new ArrayList<>(List.of(member(1, "self")));
     final List<Comparison> comparisons = new ArrayList<>();
@@ -45,27 +41,23 @@ final class FakeGrapevine implements Grapevine {
     Mono<Void> onBind = Mono.empty();
     Mono<Void> onLeave = Mono.empty();
     Mono<Void> onReady = Mono.empty();
-    volatile Filling filling = Filling.FILLED;
+    volatile InitialSync sync = InitialSyncs.COMPLETE;
     volatile NodeHealth health = NodeHealth.GOOD;
     volatile @Nullable TlsStatus tls;
     volatile @Nullable StorageStatus storage;
-    private volatile @Nullable JoinState joinNow;
     private final Sinks.Many<JoinState> join = Sinks.many().replay().latest();
-    private volatile NodeState state = NodeState.NEW;
+    private volatile JoinState state = JoinState.NEW;
 
     static Member member(long id, String name) {
         return new Member(
                 new Origin(new MemberId(0, id), 7), name, new Address("10.0.0." + id, 7946), "z1", Map.of("k", "v"));
     }
 
-    FakeGrapevine in(NodeState state) {
-        this.state = state;
-        return this;
-    }
-
     FakeGrapevine in(JoinState state) {
-        joinNow = state;
-        join.emitNext(state, Sinks.EmitFailureHandler.FAIL_FAST);
+        this.state = state;
+        if (state != JoinState.NEW && state != JoinState.BOUND && state != JoinState.STOPPED) {
+            join.emitNext(state, Sinks.EmitFailureHandler.FAIL_FAST);
+        }
         return this;
     }
 
@@ -122,43 +114,43 @@ final class FakeGrapevine implements Grapevine {
     }
 
     @Override
-    public Filling currentFilling() {
-        return filling;
+    public InitialSync initialSync() {
+        return sync;
     }
 
     @Override
     public Mono<Void> bind() {
-        return step("bind", NodeState.BOUND, onBind);
+        return step("bind", JoinState.BOUND, onBind);
     }
 
     @Override
     public Mono<Void> join() {
-        return step("join", NodeState.JOINED, Mono.empty()).doOnSuccess(done -> in(JoinState.ALONE));
+        return step("join", JoinState.JOINED, Mono.empty()).doOnSuccess(done -> in(JoinState.ALONE));
     }
 
     @Override
     public Mono<Void> leave() {
-        return step("leave", NodeState.LEFT, onLeave);
+        return step("leave", JoinState.LEFT, onLeave);
     }
 
     @Override
     public Mono<Void> stop() {
-        return step("stop", NodeState.STOPPED, Mono.empty())
+        return step("stop", JoinState.STOPPED, Mono.empty())
                 .doOnSuccess(done -> join.emitComplete(Sinks.EmitFailureHandler.FAIL_FAST));
     }
 
-    private Mono<Void> step(String call, NodeState next, Mono<Void> work) {
+    private Mono<Void> step(String call, JoinState next, Mono<Void> work) {
         return Mono.fromRunnable(() -> journal.accept(call)).then(work).doOnSuccess(done -> state = next);
     }
 
     @Override
-    public NodeState state() {
+    public JoinState currentState() {
         return state;
     }
 
     @Override
     public Member self() {
-        if (state == NodeState.NEW) {
+        if (state == JoinState.NEW) {
             throw new IllegalStateException("Not bound");
         }
         return members.get(0);
@@ -200,27 +192,7 @@ final class FakeGrapevine implements Grapevine {
     }
 
     @Override
-    public Optional<JoinState> currentJoinState() {
-        return Optional.ofNullable(joinNow);
-    }
-
-    @Override
     public Flux<MembershipEvent> membership() {
         return Flux.never();
-    }
-
-    @Override
-    public <T> Topic<T> topic(String name, Codec<T> codec, Order order) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public <V> ReplicatedMap<String, V> map(String name, Codec<V> values) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public <K, V> ReplicatedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
-        throw new UnsupportedOperationException();
     }
 }

@@ -6,9 +6,9 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.micrometer.MicrometerObserver;
 import dev.grapevine.observe.GrapevineObserver;
-import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
+import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.transport.LinkLimits;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -46,7 +46,7 @@ class GrapevineAutoConfigurationTest {
     void aNodeOfTheApplicationTakesThePlaceOfOursAndIsStartedToo() {
         runner.run(context -> {
             assertThat(context).hasSingleBean(Grapevine.class);
-            assertThat(context.getBean(Grapevine.class).state()).isEqualTo(NodeState.JOINED);
+            assertThat(context.getBean(Grapevine.class).currentState()).isEqualTo(JoinState.ALONE);
         });
     }
 

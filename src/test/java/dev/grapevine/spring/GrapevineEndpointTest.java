@@ -6,8 +6,6 @@ import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.NodeHealth;
-import dev.grapevine.observe.NodeState;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.queue.FixedStats;
 import dev.grapevine.replicated.Comparison;
@@ -15,6 +13,7 @@ import dev.grapevine.spring.GrapevineEndpoint.ComparisonView;
 import dev.grapevine.spring.GrapevineEndpoint.View;
 import dev.grapevine.spring.GrapevineEndpointWebExtension.LinkView;
 import dev.grapevine.spring.GrapevineEndpointWebExtension.QueueView;
+import dev.grapevine.spring.support.FillingView;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -31,14 +30,14 @@ class GrapevineEndpointTest {
 
     @Test
     void theClusterIsShownAsThisInstanceSeesIt() {
-        grapevine.in(NodeState.JOINED).in(JoinState.JOINED);
+        grapevine.in(JoinState.JOINED);
         grapevine.members.add(FakeGrapevine.member(2, "other"));
 
         View view = endpoint.view();
         assertThat(view.cluster()).isEqualTo("fake");
-        assertThat(view.state()).isEqualTo(NodeState.JOINED);
+        assertThat(view.state()).isEqualTo(JoinState.JOINED);
         assertThat(view.joinState()).isEqualTo(JoinState.JOINED);
-        assertThat(view.filling()).isEqualTo(Filling.FILLED);
+        assertThat(view.filling()).isEqualTo(new FillingView("FILLED", List.of(), 0, 0, true));
         assertThat(view.self()).isEqualTo(view.members().get(0));
         assertThat(view.members())
                 .extracting(GrapevineEndpoint.MemberView::address)
@@ -48,12 +47,12 @@ class GrapevineEndpointTest {
     @Test
     void beforeItIsBoundANodeHasNoMembers() {
         assertThat(endpoint.view())
-                .isEqualTo(new View("fake", NodeState.NEW, null, null, null, List.of(), null, List.of(), null));
+                .isEqualTo(new View("fake", JoinState.NEW, null, null, null, List.of(), null, List.of(), null));
     }
 
     @Test
     void theHealthOfTheInstanceIsShown() {
-        grapevine.in(NodeState.JOINED).in(JoinState.ISOLATED);
+        grapevine.in(JoinState.ISOLATED);
         grapevine.health = new NodeHealth(
                 3, true, List.of(FakeGrapevine.member(2, "other")), true, List.of("flags"), List.of(), List.of());
 
@@ -69,7 +68,7 @@ class GrapevineEndpointTest {
 
     @Test
     void aComparisonNamesThePeerByTheIdOfTheMember() {
-        grapevine.in(NodeState.JOINED).in(JoinState.JOINED);
+        grapevine.in(JoinState.JOINED);
         Member other = FakeGrapevine.member(2, "other");
         grapevine.members.add(other);
         grapevine.comparisons.add(new Comparison("flags", other.origin(), Instant.EPOCH, 1, 2, Instant.EPOCH, null));
@@ -98,7 +97,7 @@ class GrapevineEndpointTest {
     @Test
     void aQueueShowsItsCountsAndTheAgeOfItsOldestWaitingJob() {
         Instant now = Instant.ofEpochSecond(100);
-        grapevine.in(NodeState.JOINED).in(JoinState.JOINED);
+        grapevine.in(JoinState.JOINED);
         grapevine.queues.add(new FixedStats("labels", 0, 1, 0, 0, 90, Optional.empty()));
         grapevine.queues.add(new FixedStats("mails", 1, 2, 3, 4, 500, Optional.of(now.minusSeconds(42))));
 
@@ -111,7 +110,7 @@ class GrapevineEndpointTest {
 
     @Test
     void withTlsTheNamesInTheCertificateOfEachMemberAreShown() {
-        grapevine.in(NodeState.JOINED).in(JoinState.JOINED);
+        grapevine.in(JoinState.JOINED);
         grapevine.members.add(FakeGrapevine.member(2, "other"));
         grapevine.members.add(FakeGrapevine.member(3, "without a link"));
         assertThat(endpoint.member("other").certificateNames()).isEmpty();

@@ -3,10 +3,11 @@ package dev.grapevine.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.InitialSyncs;
 import dev.grapevine.membership.NodeHealth;
-import dev.grapevine.observe.NodeState;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.replicated.InitialSync;
+import dev.grapevine.spring.support.FillingView;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.storage.SyncPolicy;
 import java.util.List;
@@ -24,9 +25,9 @@ class GrapevineHealthIndicatorTest {
 
     @ParameterizedTest
     @EnumSource(
-            value = NodeState.class,
+            value = JoinState.class,
             names = {"NEW", "BOUND", "LEFT"})
-    void aNodeThatIsNotAMemberIsOutOfService(NodeState state) {
+    void aNodeThatIsNotAMemberIsOutOfService(JoinState state) {
         grapevine.in(state);
 
         assertThat(health().getStatus()).isEqualTo(Status.OUT_OF_SERVICE);
@@ -35,7 +36,7 @@ class GrapevineHealthIndicatorTest {
 
     @Test
     void aNodeThatIsAloneIsUp() {
-        grapevine.in(NodeState.JOINED).in(JoinState.ALONE);
+        grapevine.in(JoinState.ALONE);
 
         assertThat(health().getStatus()).isEqualTo(Status.UP);
         assertThat(health.getDetails())
@@ -52,7 +53,7 @@ class GrapevineHealthIndicatorTest {
             value = JoinState.class,
             names = {"SEEKING", "ISOLATED"})
     void aNodeThatReachesNobodyIsUpAndSaysSo(JoinState state) {
-        grapevine.in(NodeState.JOINED).in(state);
+        grapevine.in(state);
 
         assertThat(health().getStatus()).isEqualTo(Status.UP);
         assertThat(health.getDetails()).containsEntry("seeds", "unreachable").containsEntry("joinState", state);
@@ -60,7 +61,7 @@ class GrapevineHealthIndicatorTest {
 
     @Test
     void aFullDiskAndDamagedFilesAreDetailsOfANodeThatStaysUp() {
-        grapevine.in(NodeState.JOINED).in(JoinState.JOINED);
+        grapevine.in(JoinState.JOINED);
         assertThat(health().getDetails()).doesNotContainKey("storage");
 
         grapevine.storage = new StorageStatus(
@@ -72,7 +73,7 @@ class GrapevineHealthIndicatorTest {
 
     @Test
     void whoIsIsolatedAndWhoFlapsIsTold() {
-        grapevine.in(NodeState.JOINED).in(JoinState.ISOLATED);
+        grapevine.in(JoinState.ISOLATED);
         grapevine.health = new NodeHealth(8, true, List.of(FakeGrapevine.member(2, "other")), true);
 
         assertThat(health().getStatus()).isEqualTo(Status.UP);
@@ -85,16 +86,18 @@ class GrapevineHealthIndicatorTest {
 
     @Test
     void aNodeThatIsBeingFilledIsOutOfServiceAndSaysWhatItWaitsFor() {
-        grapevine.in(NodeState.JOINED).in(JoinState.JOINED);
-        grapevine.filling = new Filling(Filling.Stage.FILLING, List.of("carts"), 5, 9);
+        grapevine.in(JoinState.JOINED);
+        grapevine.sync = InitialSyncs.of(InitialSync.Stage.SYNCING, List.of("carts"), 5, 9);
         assertThat(health().getStatus()).isEqualTo(Status.OUT_OF_SERVICE);
-        assertThat(health.getDetails()).containsEntry("filling", grapevine.filling);
+        assertThat(health.getDetails())
+                .containsEntry("filling", new FillingView("FILLING", List.of("carts"), 5, 9, false));
 
-        grapevine.filling = new Filling(Filling.Stage.TIMED_OUT, List.of("carts"), 6, 9);
+        grapevine.sync = InitialSyncs.of(InitialSync.Stage.TIMED_OUT, List.of("carts"), 6, 9);
         assertThat(health().getStatus()).isEqualTo(Status.UP);
-        assertThat(health.getDetails()).containsEntry("filling", grapevine.filling);
+        assertThat(health.getDetails())
+                .containsEntry("filling", new FillingView("TIMED_OUT", List.of("carts"), 6, 9, true));
 
-        grapevine.filling = Filling.FILLED;
+        grapevine.sync = InitialSyncs.COMPLETE;
         assertThat(health().getStatus()).isEqualTo(Status.UP);
         assertThat(health.getDetails()).doesNotContainKey("filling");
     }
@@ -111,15 +114,17 @@ class GrapevineHealthIndicatorTest {
 
     @Test
     void aRefusedNodeIsOutOfServiceAndGivesTheReason() {
-        grapevine.in(NodeState.JOINED).in(JoinState.SEEKING);
-        grapevine.filling = new Filling(Filling.Stage.SEEKING, List.of("a: expired"), 0, 0);
+        grapevine.in(JoinState.SEEKING);
+        grapevine.sync = InitialSyncs.of(InitialSync.Stage.SEEKING, List.of("a: expired"), 0, 0);
         assertThat(health().getStatus()).isEqualTo(Status.OUT_OF_SERVICE);
-        assertThat(health.getDetails()).containsEntry("seeds", "refused").containsEntry("filling", grapevine.filling);
+        assertThat(health.getDetails())
+                .containsEntry("seeds", "refused")
+                .containsEntry("filling", new FillingView("SEEKING", List.of("a: expired"), 0, 0, false));
     }
 
     @Test
     void mapsThatDifferFromAPeersAreNamedAndChangeNoStatus() {
-        grapevine.in(NodeState.JOINED).in(JoinState.JOINED);
+        grapevine.in(JoinState.JOINED);
         assertThat(health().getDetails()).doesNotContainKey("diverged");
         grapevine.health = new NodeHealth(0, false, List.of(), false, List.of("flags"), List.of(), List.of());
 
@@ -129,7 +134,7 @@ class GrapevineHealthIndicatorTest {
 
     @Test
     void withTlsItTellsWhetherThereAreLinksWithoutAndWhenTheCertificateEnds() {
-        grapevine.in(NodeState.JOINED).in(JoinState.JOINED);
+        grapevine.in(JoinState.JOINED);
         assertThat(health().getDetails()).doesNotContainKeys("plainLinks", "certificateDaysLeft");
         grapevine.tls = FakeGrapevine.tls();
 
@@ -139,7 +144,7 @@ class GrapevineHealthIndicatorTest {
 
     @Test
     void aNodeThatFoundOthersCountsThem() {
-        grapevine.in(NodeState.JOINED).in(JoinState.JOINED);
+        grapevine.in(JoinState.JOINED);
         grapevine.members.add(FakeGrapevine.member(2, "other"));
 
         assertThat(health().getStatus()).isEqualTo(Status.UP);
@@ -148,7 +153,7 @@ class GrapevineHealthIndicatorTest {
 
     @Test
     void aNodeWhosePlaceIsTakenIsDownUntilItFindsOthersAgain() {
-        grapevine.in(NodeState.JOINED).in(JoinState.SUPERSEDED);
+        grapevine.in(JoinState.SUPERSEDED);
 
         assertThat(health().getStatus()).isEqualTo(Status.DOWN);
         assertThat(health.getDetails())
@@ -163,7 +168,7 @@ class GrapevineHealthIndicatorTest {
 
     @Test
     void aNodeThatStoppedUnderARunningApplicationIsDown() {
-        grapevine.in(NodeState.STOPPED);
+        grapevine.in(JoinState.STOPPED);
 
         assertThat(health().getStatus()).isEqualTo(Status.DOWN);
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.grapevine.Await;
-import dev.grapevine.observe.NodeState;
+import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.spring.support.ManagedNode;
 import java.net.BindException;
 import java.time.Duration;
@@ -39,7 +39,7 @@ class GrapevineLifecycleTest {
                 .web(WebApplicationType.REACTIVE)
                 .properties(Map.of("server.port", 0, "spring.application.name", "life"))
                 .run()) {
-            assertThat(context.getBean(FakeGrapevine.class).state()).isEqualTo(NodeState.JOINED);
+            assertThat(context.getBean(FakeGrapevine.class).currentState()).isEqualTo(JoinState.ALONE);
             assertThat(JOURNAL).containsExactly("bind", "web server up", "join");
             JOURNAL.clear();
         }
@@ -97,7 +97,7 @@ class GrapevineLifecycleTest {
 
         last.stop();
 
-        assertThat(grapevine.state()).isEqualTo(NodeState.STOPPED);
+        assertThat(grapevine.currentState()).isEqualTo(JoinState.STOPPED);
         assertThat(last.isRunning()).isFalse();
     }
 
@@ -124,7 +124,7 @@ class GrapevineLifecycleTest {
         load.complete(null);
         starting.join();
 
-        assertThat(grapevine.state()).isEqualTo(NodeState.BOUND);
+        assertThat(grapevine.currentState()).isEqualTo(JoinState.BOUND);
     }
 
     @Test

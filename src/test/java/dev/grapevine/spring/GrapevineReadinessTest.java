@@ -2,9 +2,9 @@ package dev.grapevine.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.observe.NodeState;
-import dev.grapevine.protocol.step.Filling;
-import dev.grapevine.protocol.step.Filling.Stage;
+import dev.grapevine.InitialSyncs;
+import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.replicated.InitialSync;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -54,7 +54,7 @@ class GrapevineReadinessTest {
     private CompletableFuture<ConfigurableApplicationContext> application = new CompletableFuture<>();
 
     private void start(Map<String, Object> properties) {
-        grapevine.filling = new Filling(Stage.FILLING, List.of("carts"), 5, 9);
+        grapevine.sync = InitialSyncs.of(InitialSync.Stage.SYNCING, List.of("carts"), 5, 9);
         grapevine.onReady = filled.asMono().doOnSubscribe(subscription -> {
             if (events.contains(ApplicationStartedEvent.class)) { // beans subscribe earlier, during the refresh
                 waiting.tryEmitEmpty();
@@ -69,7 +69,7 @@ class GrapevineReadinessTest {
                                     event -> port.complete(event.getWebServer().getPort()));
                             context.getBeanFactory().registerSingleton("runner", (ApplicationRunner)
                                     arguments -> runnerSawItFilled.complete(
-                                            grapevine.currentFilling().isReady()));
+                                            grapevine.initialSync().isReady()));
                         })
                         .web(WebApplicationType.REACTIVE)
                         .properties(Map.of(
@@ -82,7 +82,7 @@ class GrapevineReadinessTest {
     }
 
     private ConfigurableApplicationContext fill() throws Exception {
-        grapevine.filling = Filling.FILLED;
+        grapevine.sync = InitialSyncs.COMPLETE;
         filled.tryEmitEmpty();
         return application.get(SOON.toSeconds(), TimeUnit.SECONDS);
     }
@@ -140,7 +140,7 @@ class GrapevineReadinessTest {
     @Test
     void theStartFailsIfTheNodeStopsBeforeItIsReady() {
         start(Map.of());
-        grapevine.in(NodeState.STOPPED);
+        grapevine.in(JoinState.STOPPED);
         filled.tryEmitError(new IllegalStateException("The node has stopped"));
         assertThat(application)
                 .failsWithin(SOON)

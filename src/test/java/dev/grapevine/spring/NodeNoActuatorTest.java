@@ -5,9 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
+import dev.grapevine.InitialSyncs;
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.observe.NodeState;
-import dev.grapevine.protocol.step.Filling;
+import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.replicated.InitialSync;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -77,7 +78,7 @@ class NodeNoActuatorTest {
                 .properties(Map.of("spring.application.name", "plain", "grapevine.bind", "127.0.0.1:0"))
                 .run()) {
             grapevine = context.getBean(Grapevine.class);
-            assertThat(grapevine.state()).isEqualTo(NodeState.JOINED);
+            assertThat(grapevine.currentState()).isIn(JoinState.JOINING, JoinState.ALONE);
             assertThat(context.getBeanDefinitionNames())
                     .filteredOn(name -> name.startsWith("grapevine"))
                     .containsExactlyInAnyOrder(
@@ -115,7 +116,7 @@ class NodeNoActuatorTest {
                             "grapevine.streams-dev.grapevine.spring.web.GrapevineStreamsProperties",
                             "grapevine.tls-dev.grapevine.spring.GrapevineTlsProperties");
         }
-        assertThat(grapevine.state()).isEqualTo(NodeState.STOPPED);
+        assertThat(grapevine.currentState()).isEqualTo(JoinState.STOPPED);
     }
 
     @Test
@@ -124,7 +125,7 @@ class NodeNoActuatorTest {
                 .withUserConfiguration(App.class)
                 .withBean(Grapevine.class, () -> {
                     FakeGrapevine node = new FakeGrapevine();
-                    node.filling = new Filling(Filling.Stage.FILLING, List.of("carts"), 5, 9);
+                    node.sync = InitialSyncs.of(InitialSync.Stage.SYNCING, List.of("carts"), 5, 9);
                     return node;
                 })
                 .run(context -> {

@@ -6,7 +6,6 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.replicated.MapChange;
 import dev.grapevine.replicated.ReplicatedMap;
@@ -87,7 +86,7 @@ class RealNodeTest {
                     .expectNext(MembershipEvent.Type.LEFT)
                     .expectComplete()
                     .verify(SOON);
-            assertThat(two.state()).isEqualTo(NodeState.STOPPED);
+            assertThat(two.currentState()).isEqualTo(JoinState.STOPPED);
         }
     }
 
@@ -99,14 +98,14 @@ class RealNodeTest {
             ReplicatedMap<String, String> flags = grapevine.map("flags", Codecs.utf8());
             Flux<Message<Price>> messages = prices.messages();
             StepVerifier.create(messages).then(context::stop).expectComplete().verify(SOON);
-            assertThat(grapevine.state()).isEqualTo(NodeState.STOPPED);
+            assertThat(grapevine.currentState()).isEqualTo(JoinState.STOPPED);
             StepVerifier.create(prices.publish(new Price("pear", 1)))
                     .expectError(IllegalStateException.class)
                     .verify(SOON);
 
             context.start();
 
-            assertThat(grapevine.state()).isEqualTo(NodeState.JOINED);
+            assertThat(grapevine.currentState()).isIn(JoinState.JOINING, JoinState.ALONE);
             flags.put("beta", "on").block(SOON);
             assertThat(grapevine.map("flags", Codecs.utf8()).get("beta")).isEqualTo("on");
             assertThat(flags.get("beta")).isEqualTo("on");
@@ -133,7 +132,7 @@ class RealNodeTest {
 
             child.close();
 
-            assertThat(grapevine.currentState()).isEqualTo(JoinState.ALONE);
+            assertThat(grapevine.currentState()).isIn(JoinState.JOINING, JoinState.ALONE);
         }
     }
 

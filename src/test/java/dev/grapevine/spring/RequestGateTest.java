@@ -2,7 +2,8 @@ package dev.grapevine.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.protocol.step.Filling;
+import dev.grapevine.InitialSyncs;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.spring.support.ManagedNode;
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +29,7 @@ class RequestGateTest {
             new ManagedNode(node), new GrapevineHttpProperties(true, TIMEOUT, List.of()), List.of(), time);
 
     RequestGateTest() {
-        node.filling = new Filling(Filling.Stage.FILLING, List.of("carts"), 5, 9);
+        node.sync = InitialSyncs.of(InitialSync.Stage.SYNCING, List.of("carts"), 5, 9);
         node.onReady = ready.asMono();
     }
 

@@ -2,7 +2,7 @@ package dev.grapevine.tck;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.request.Request;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.test.LoopbackCluster;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
@@ -41,7 +41,7 @@ abstract class ServiceTck<T> extends StreamTck<T> {
         responders.add(service(node, name).serve(handler).block(NodeTck.PATIENCE));
     }
 
-    final Service<String, String> service(int node, String name) {
+    final RequestService<String, String> service(int node, String name) {
         return cluster.node(node).service(name, Codecs.utf8(), Codecs.utf8());
     }
 }

@@ -1,7 +1,7 @@
 package dev.grapevine.tck;
 
-import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import org.testng.annotations.Test;
 import reactor.core.publisher.Flux;
@@ -12,6 +12,7 @@ public class TopicAcknowledgeableTckTest extends TopicTck<Acknowledgeable<String
 
     @Override
     Flux<Acknowledgeable<String>> stream(Topic<String> topic) {
-        return topic.acknowledgeable(AcknowledgeOptions.DEFAULT.withMaxUnacknowledged(4096));
+        return topic.with(SubscriberOptions.defaults().withMaxUnacknowledged(4096))
+                .acknowledgeable();
     }
 }

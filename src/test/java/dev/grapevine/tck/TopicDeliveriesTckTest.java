@@ -2,6 +2,7 @@ package dev.grapevine.tck;
 
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import org.testng.annotations.Test;
 import reactor.core.publisher.Flux;
@@ -12,6 +13,7 @@ public class TopicDeliveriesTckTest extends TopicTck<Delivery<String>> {
 
     @Override
     Flux<Delivery<String>> stream(Topic<String> topic) {
-        return topic.deliveries(16, Overflow.DROP_NEWEST);
+        return topic.with(SubscriberOptions.defaults().withBuffer(16, Overflow.DROP_NEWEST))
+                .deliveries();
     }
 }

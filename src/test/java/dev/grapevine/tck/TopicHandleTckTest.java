@@ -12,8 +12,9 @@ import reactor.core.publisher.Mono;
 @Test
 public class TopicHandleTckTest extends TopicTck<Unhandled<String>> {
 
-    private static final SubscriberOptions ONCE =
-            SubscriberOptions.DEFAULT.withRedelivery(Duration.ZERO, Duration.ZERO, 1);
+    private static final SubscriberOptions ONCE = SubscriberOptions.defaults()
+            .withBackoff(Duration.ZERO, Duration.ZERO)
+            .withMaxAttempts(1);
 
     @Override
     Flux<Unhandled<String>> stream(Topic<String> topic) {

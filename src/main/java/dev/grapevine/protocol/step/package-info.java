@@ -1,5 +1,5 @@
 /**
- * Internal except for {@link dev.grapevine.protocol.step.DialFailure}, {@link dev.grapevine.protocol.step.Filling},
+ * Internal except for {@link dev.grapevine.protocol.step.DialFailure},
  * {@link dev.grapevine.protocol.step.JoinState}, {@link dev.grapevine.protocol.step.LinkLoss},
  * {@link dev.grapevine.protocol.step.Pace}, {@link dev.grapevine.protocol.step.ProtocolEvent},
  * {@link dev.grapevine.protocol.step.RejectReason}, {@link dev.grapevine.protocol.step.Time},

@@ -14,7 +14,7 @@ import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.CallOptions;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.support.CommandQueue;
@@ -108,8 +108,7 @@ public final class CallRuntime {
         return threads;
     }
 
-    @SuppressWarnings("deprecation") // the released return type
-    public <Q, R> Service<Q, R> service(
+    public <Q, R> RequestService<Q, R> service(
             String name, Codec<Q> requestCodec, Codec<R> replyCodec, GrapevineTracing tracing) {
         activate();
         return new ServiceView<>(

@@ -5,6 +5,7 @@ import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MemberId;
 import dev.grapevine.observe.Destination;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.observe.TraceSpan;
@@ -24,6 +25,7 @@ import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.Serving;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -125,7 +127,17 @@ final class QueueView<T> implements WorkQueue<T> {
             implements Job<T> {
         @Override
         public String id() {
-            return tag == null ? Job.super.id() : tag.id();
+            if (tag != null) {
+                return tag.id();
+            }
+            MemberId id = sender.id();
+            return String.format(
+                    Locale.ROOT,
+                    "%016x%016x-%x-%x",
+                    id.high(),
+                    id.low(),
+                    sender.origin().epoch(),
+                    sequence);
         }
 
         @Override

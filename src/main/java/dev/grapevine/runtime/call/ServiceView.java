@@ -20,7 +20,7 @@ import dev.grapevine.request.NoResponderException;
 import dev.grapevine.request.RemoteFailureException;
 import dev.grapevine.request.Request;
 import dev.grapevine.request.RequestException;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Serving;
 import dev.grapevine.runtime.support.InFlightCalls;
 import dev.grapevine.runtime.support.StoppedErrors;
@@ -37,7 +37,6 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** A service with its codecs and call options. It has no state of its own. */
-@SuppressWarnings("deprecation") // Grapevine.service returns the deprecated subtype
 record ServiceView<Q, R>(
         CallContext context,
         LocalHandlers handlers,
@@ -47,7 +46,7 @@ record ServiceView<Q, R>(
         Codec<R> replies,
         CallOptions options,
         GrapevineTracing tracing)
-        implements Service<Q, R> {
+        implements RequestService<Q, R> {
 
     @Override
     public String name() {
@@ -238,7 +237,7 @@ record ServiceView<Q, R>(
     }
 
     @Override
-    public Service<Q, R> with(CallOptions overrides) {
+    public RequestService<Q, R> with(CallOptions overrides) {
         return new ServiceView<>(
                 context, handlers, inFlight, callName, requests, replies, overrides.orElse(options), tracing);
     }

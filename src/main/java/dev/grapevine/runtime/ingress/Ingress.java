@@ -9,9 +9,9 @@ import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.StreamName;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.PublishFlow;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.ingress.InitialSyncGate.State;
@@ -177,11 +177,12 @@ public final class Ingress implements PublishIngress, WriteIngress {
     }
 
     /** Releases the held writes when the sync ends, or fails them when it is overdue. */
-    public Mono<Void> followInitialSync(Flux<Filling> progress, Scheduler timer) {
+    public Mono<Void> followInitialSync(Flux<InitialSync> progress, Scheduler timer) {
         this.timer = timer;
         Duration limit =
                 SYNC_MARGIN.plusNanos(Durations.toNanos(settings.antiEntropy().readyTimeout(), Long.MAX_VALUE / 4));
-        Mono<Filling> ready = progress.filter(Filling::isReady).next().doOnNext(ended -> syncGate.advance(State.READY));
+        Mono<InitialSync> ready =
+                progress.filter(InitialSync::isReady).next().doOnNext(ended -> syncGate.advance(State.READY));
         return syncBegun
                 .asMono()
                 .then(Mono.delay(limit, timer))

@@ -62,9 +62,7 @@ final class AntiEntropyPipeline {
         } else if (effect instanceof Effect.StaleEntriesDropped dropped) {
             log.staleEntriesDropped(TypedValue.name(dropped.store()), dropped.count());
         } else if (effect instanceof Effect.FillingChanged changed) {
-            initialSyncChanged(
-                    changed.filling(),
-                    InitialSync.from(changed.filling(), changed.unmetConditions(), changed.silentSeeds()));
+            initialSyncChanged(changed);
         } else if (effect instanceof Effect.Confirmed confirmed) {
             views.confirmations().confirmed(confirmed);
         } else if (effect instanceof Effect.HandedOver over) {
@@ -84,11 +82,24 @@ final class AntiEntropyPipeline {
         }
     }
 
-    @SuppressWarnings("deprecation") // an observer may override either method
-    private void initialSyncChanged(Filling progress, InitialSync sync) {
+    private void initialSyncChanged(Effect.FillingChanged changed) {
+        Filling progress = changed.filling();
+        InitialSync.Stage stage =
+                switch (progress.stage()) {
+                    case SEEKING -> InitialSync.Stage.SEEKING;
+                    case FILLING -> InitialSync.Stage.SYNCING;
+                    case FILLED -> InitialSync.Stage.COMPLETE;
+                    case TIMED_OUT -> InitialSync.Stage.TIMED_OUT;
+                };
+        InitialSync sync = new InitialSync(
+                stage,
+                progress.missing(),
+                progress.entries(),
+                progress.expected(),
+                changed.unmetConditions(),
+                changed.silentSeeds());
         log.initialSync().changed(sync);
-        views.fillingChanged(progress, sync);
+        views.initialSync().set(sync);
         observer.initialSyncChanged(sync);
-        observer.fillingChanged(progress);
     }
 }

@@ -5,7 +5,6 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.observe.GrapevineTracing;
-import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.request.RequestService;
@@ -67,7 +66,7 @@ public record BucketNodeAdapter(NodeComponents node, Mono<Void> synced) implemen
 
     @Override
     public boolean expectsPeers() {
-        boolean isJoining = node.status().state() == NodeState.BOUND
+        boolean isJoining = node.status().phase() == Phase.BOUND
                 || node.views()
                         .joinState()
                         .find()

@@ -141,10 +141,10 @@ public final class HandleRegistry {
                             views.confirmations(),
                             new LeasedReader(nanos, status::isLeaving),
                             views.quorum(),
-                            () -> views.filling().get().isReady(),
-                            views.filling()
+                            () -> views.initialSync().get().isReady(),
+                            views.initialSync()
                                     .changes(delivery)
-                                    .filter(filling -> filling.isReady())
+                                    .filter(sync -> sync.isReady())
                                     .next(),
                             delivery,
                             observer,

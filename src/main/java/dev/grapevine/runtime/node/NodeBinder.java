@@ -127,7 +127,7 @@ public final class NodeBinder {
         endpoint.tls().subscribe(this::tlsChanged);
         node.ingress().open(admission);
         node.ingress()
-                .followInitialSync(node.views().filling().changes(Schedulers.immediate()), transport.scheduler())
+                .followInitialSync(node.views().initialSync().changes(Schedulers.immediate()), transport.scheduler())
                 .subscribe();
         node.calls().open(transport.scheduler());
         JobStore jobs = new ReplicatedJobStore(node, described.origin(), transport.scheduler());
@@ -196,10 +196,10 @@ public final class NodeBinder {
     }
 
     private SeedResolver.Phase phase() {
-        if (node.views().filling().get().isReady()) {
+        if (node.views().initialSync().get().isReady()) {
             return SeedResolver.Phase.READY;
         }
-        List<String> unmet = node.views().initialSync().unmetConditions();
+        List<String> unmet = node.views().initialSync().get().unmetConditions();
         boolean isSearching = node.views().members().members().size() <= 1
                 || unmet.contains(ReadinessCondition.SEEDS.label())
                 || unmet.contains(ReadinessCondition.SEED_ANSWER.label());

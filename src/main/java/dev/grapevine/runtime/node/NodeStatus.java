@@ -1,6 +1,5 @@
 package dev.grapevine.runtime.node;
 
-import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Lifecycle;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.runtime.link.Registration;
@@ -39,14 +38,8 @@ public final class NodeStatus {
         return reminder;
     }
 
-    public NodeState state() {
-        return switch (lifecycle.phase()) {
-            case NEW -> NodeState.NEW;
-            case BOUND -> NodeState.BOUND;
-            case JOINED -> NodeState.JOINED;
-            case LEAVING, LEFT, DRAINING, HANDING_OVER -> NodeState.LEFT;
-            case STOPPED -> NodeState.STOPPED;
-        };
+    public Phase phase() {
+        return lifecycle.phase();
     }
 
     Lifecycle lifecycle() {

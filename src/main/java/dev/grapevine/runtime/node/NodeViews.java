@@ -3,7 +3,6 @@ package dev.grapevine.runtime.node;
 import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.protocol.step.Effect;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.protocol.stores.readiness.ReadinessCondition;
@@ -43,12 +42,11 @@ public final class NodeViews {
     private final LatestValue<JoinState> joinState = new LatestValue<>();
     private final LatestValue<NodeHealth> health = new LatestValue<>(NodeHealth.GOOD);
     private final LatestValue<Tuning> tuning = new LatestValue<>();
-    private final LatestValue<Filling> filling = new LatestValue<>(Filling.SEEKING);
     private final Sinks.Many<Effect.HandedOver> handedOver =
             Sinks.many().multicast().directBestEffort();
     private final Sinks.Empty<Void> left = Sinks.empty();
-    private volatile InitialSync initialSync =
-            InitialSync.from(Filling.SEEKING, List.of(ReadinessCondition.STARTED.label()));
+    private final LatestValue<InitialSync> initialSync = new LatestValue<>(new InitialSync(
+            InitialSync.Stage.SEEKING, List.of(), 0, 0, List.of(ReadinessCondition.STARTED.label()), List.of()));
     private volatile @Nullable TlsStatus tls;
     private volatile boolean isPartial;
     private Supplier<OptionalInt> badLinks = OptionalInt::empty;
@@ -163,18 +161,8 @@ public final class NodeViews {
         return tuning;
     }
 
-    public InitialSync initialSync() {
+    public LatestValue<InitialSync> initialSync() {
         return initialSync;
-    }
-
-    void fillingChanged(Filling changed, InitialSync sync) {
-        initialSync = sync;
-        filling.set(changed);
-    }
-
-    /** Returns the progress of the initial sync. Set it only through {@link #fillingChanged}. */
-    public LatestValue<Filling> filling() {
-        return filling;
     }
 
     void tlsChanged(TlsStatus changed) {
@@ -202,7 +190,7 @@ public final class NodeViews {
         joinState.complete();
         health.complete();
         tuning.complete();
-        filling.complete();
+        initialSync.complete();
         quorum.complete();
         comparisons.complete();
         handedOver.tryEmitComplete();

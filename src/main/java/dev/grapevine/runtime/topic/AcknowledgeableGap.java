@@ -25,4 +25,9 @@ record AcknowledgeableGap<T>(Delivery<T> delivery) implements Acknowledgeable<T>
     public boolean reject() {
         return false;
     }
+
+    @Override
+    public boolean giveUp() {
+        return false;
+    }
 }

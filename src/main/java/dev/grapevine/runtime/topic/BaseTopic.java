@@ -1,18 +1,15 @@
 package dev.grapevine.runtime.topic;
 
 import dev.grapevine.codec.Codec;
-import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Envelope;
 import dev.grapevine.topic.Message;
-import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.ReplayStart;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
-import dev.grapevine.topic.UndecodableHandler;
 import dev.grapevine.topic.Unhandled;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -98,31 +95,6 @@ public interface BaseTopic<T> extends Topic<T> {
     @Override
     default Topic<T> deliverOn(Scheduler scheduler) {
         return with(options().withScheduler(Objects.requireNonNull(scheduler, "scheduler")));
-    }
-
-    @Override
-    @Deprecated
-    default Flux<Message<T>> messages(int buffer, Overflow overflow) {
-        return with(options().withBuffer(buffer, overflow)).messages();
-    }
-
-    @Override
-    @Deprecated
-    default Flux<Delivery<T>> deliveries(int buffer, Overflow overflow) {
-        return with(options().withBuffer(buffer, overflow)).deliveries();
-    }
-
-    @Override
-    @Deprecated
-    default Flux<Delivery<T>> deliveries(int buffer, Overflow overflow, UndecodableHandler handler) {
-        return with(options().withBuffer(buffer, overflow).withUndecodable(handler))
-                .deliveries();
-    }
-
-    @Override
-    @Deprecated
-    default Flux<Acknowledgeable<T>> acknowledgeable(AcknowledgeOptions acknowledge) {
-        return with(options().withAcknowledge(acknowledge)).acknowledgeable();
     }
 
     @Override

@@ -2,10 +2,10 @@ package dev.grapevine.spring.console;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.lease.Leases;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
+import dev.grapevine.spring.support.FillingView;
 import dev.grapevine.spring.support.HealthDetails;
 import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.OnEnabled;
@@ -61,7 +61,7 @@ import reactor.core.publisher.Mono;
     StatusReader.Status.class,
     InstanceReporter.Report.class,
     ConsoleEndpoint.JobRow.class,
-    Filling.class,
+    FillingView.class,
     StorageStatus.class
 })
 class GrapevineConsoleAutoConfiguration {

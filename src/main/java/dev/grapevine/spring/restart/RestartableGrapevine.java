@@ -13,8 +13,6 @@ import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.membership.Quorum;
 import dev.grapevine.observe.GrapevineTracing;
-import dev.grapevine.observe.NodeState;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.queue.QueueAdmin;
@@ -35,11 +33,10 @@ import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
 import dev.grapevine.replicated.StoreStats;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.spring.support.JobTransactions;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
-import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.TopicPattern;
 import java.nio.file.Path;
@@ -108,12 +105,6 @@ public final class RestartableGrapevine implements Grapevine {
     }
 
     @Override
-    @Deprecated
-    public Filling currentFilling() {
-        return node.currentFilling();
-    }
-
-    @Override
     public Mono<Void> bind() {
         return node.bind();
     }
@@ -151,12 +142,6 @@ public final class RestartableGrapevine implements Grapevine {
     @Override
     public JoinState currentState() {
         return node.currentState();
-    }
-
-    @Override
-    @Deprecated
-    public NodeState state() {
-        return node.state();
     }
 
     @Override
@@ -210,12 +195,6 @@ public final class RestartableGrapevine implements Grapevine {
     }
 
     @Override
-    @Deprecated
-    public Optional<JoinState> currentJoinState() {
-        return node.currentJoinState();
-    }
-
-    @Override
     public Flux<MembershipEvent> membership() {
         return streams.stream(Grapevine::membership);
     }
@@ -266,19 +245,12 @@ public final class RestartableGrapevine implements Grapevine {
     }
 
     @Override
-    @Deprecated
-    public <T> Topic<T> topic(String name, Codec<T> codec, Order order) {
-        return new RestartableTopic<>(open(now -> now.topic(name, codec, order)));
-    }
-
-    @Override
     public <T> TopicPattern<T> matching(String pattern, Codec<T> codec) {
         return new RestartablePattern<>(open(now -> now.matching(pattern, codec)));
     }
 
     @Override
-    @SuppressWarnings("deprecation") // the released return type
-    public <Q, R> Service<Q, R> service(String name, Codec<Q> requests, Codec<R> replies) {
+    public <Q, R> RequestService<Q, R> service(String name, Codec<Q> requests, Codec<R> replies) {
         return new RestartableService<>(new NodeScoped<>(() -> node, now -> now.service(name, requests, replies)));
     }
 

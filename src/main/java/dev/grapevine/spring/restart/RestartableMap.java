@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -164,11 +163,5 @@ final class RestartableMap<K, V> extends RestartableType<ReplicatedMap<K, V>> im
     @Override
     public Flux<MapEvent<K, V>> watchStartingWith(K prefix) {
         return type.stream(now -> now.watchStartingWith(prefix));
-    }
-
-    @Override
-    @Deprecated
-    public Flux<Optional<MapChange<K, V>>> snapshotThenChanges() {
-        return type.stream(ReplicatedMap::snapshotThenChanges);
     }
 }

@@ -4,7 +4,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.request.Answer;
 import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.Request;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Serving;
 import java.util.List;
 import java.util.Optional;
@@ -14,8 +14,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** A service that forwards to the application's current node. */
-@SuppressWarnings("deprecation") // Grapevine.service returns the deprecated subtype
-record RestartableService<Q, R>(NodeScoped<Service<Q, R>> service) implements Service<Q, R> {
+record RestartableService<Q, R>(NodeScoped<RequestService<Q, R>> service) implements RequestService<Q, R> {
 
     @Override
     public String name() {
@@ -49,7 +48,7 @@ record RestartableService<Q, R>(NodeScoped<Service<Q, R>> service) implements Se
     }
 
     @Override
-    public Service<Q, R> with(CallOptions options) {
+    public RequestService<Q, R> with(CallOptions options) {
         return new RestartableService<>(service.then(now -> now.with(options)));
     }
 

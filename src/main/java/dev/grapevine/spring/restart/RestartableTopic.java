@@ -2,18 +2,15 @@ package dev.grapevine.spring.restart;
 
 import dev.grapevine.codec.Codec;
 import dev.grapevine.header.Headers;
-import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Envelope;
 import dev.grapevine.topic.Message;
-import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.ReplayStart;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
-import dev.grapevine.topic.UndecodableHandler;
 import dev.grapevine.topic.Unhandled;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -98,37 +95,13 @@ record RestartableTopic<T>(NodeScoped<Topic<T>> topic) implements Topic<T> {
     }
 
     @Override
-    @Deprecated
-    public Flux<Message<T>> messages(int buffer, Overflow overflow) {
-        return topic.stream(now -> now.messages(buffer, overflow));
-    }
-
-    @Override
     public Flux<Delivery<T>> deliveries() {
         return topic.stream(Topic::deliveries);
     }
 
     @Override
-    @Deprecated
-    public Flux<Delivery<T>> deliveries(int buffer, Overflow overflow) {
-        return topic.stream(now -> now.deliveries(buffer, overflow));
-    }
-
-    @Override
-    @Deprecated
-    public Flux<Delivery<T>> deliveries(int buffer, Overflow overflow, UndecodableHandler handler) {
-        return topic.stream(now -> now.deliveries(buffer, overflow, handler));
-    }
-
-    @Override
     public Flux<Acknowledgeable<T>> acknowledgeable() {
         return topic.stream(Topic::acknowledgeable);
-    }
-
-    @Override
-    @Deprecated
-    public Flux<Acknowledgeable<T>> acknowledgeable(AcknowledgeOptions options) {
-        return topic.stream(now -> now.acknowledgeable(options));
     }
 
     @Override

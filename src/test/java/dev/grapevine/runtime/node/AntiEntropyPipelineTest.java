@@ -15,6 +15,7 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.replicated.Comparison;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.runtime.store.StoreView;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,16 +47,17 @@ class AntiEntropyPipelineTest {
         views.stores().setEntriesSource(store -> SortedTree.<Siblings>empty().with(KEY, Siblings.of(List.of(WRITE))));
         StoreView view = views.stores().of("s");
         List<Siblings> readWhenReady = new ArrayList<>();
-        views.filling()
+        views.initialSync()
                 .changes(Schedulers.immediate())
-                .filter(Filling::isReady)
+                .filter(InitialSync::isReady)
                 .subscribe(ready -> readWhenReady.add(view.get(KEY)));
 
         everySecond(
                         step(new Effect.Compared("s", PEER, 1, 0, 1_000, 1_000, 0)),
                         step(new Effect.Close(PEER)),
                         step(
-                                new Effect.FillingChanged(Filling.FILLED, List.of(), List.of()),
+                                new Effect.FillingChanged(
+                                        new Filling(Filling.Stage.FILLED, List.of(), 0, 0), List.of(), List.of()),
                                 new Effect.StoreChanged("s", KEY, WRITE.value(), PEER)),
                         step(new Effect.Compared("s", PEER, 0, 0, 4_000, 0, 4_000)))
                 .expectNoEvent(SECOND)
@@ -67,7 +69,7 @@ class AntiEntropyPipelineTest {
                 .expectComplete()
                 .verify(Duration.ofSeconds(10));
 
-        assertThat(fixture.observed).containsExactly("compared", "initialSyncChanged", "fillingChanged", "compared");
+        assertThat(fixture.observed).containsExactly("compared", "initialSyncChanged", "compared");
     }
 
     @Test

@@ -19,7 +19,6 @@ import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.runtime.link.Outbox;
 import dev.grapevine.runtime.link.PeerLinks;
-import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.transport.Link;
 import dev.grapevine.wire.Hello;
@@ -174,8 +173,7 @@ class EffectDispatcherTest {
 
     @Test
     void whileASubscriberHasToAcknowledgeTicksComeOften() {
-        Disposable subscriber =
-                channel.acknowledgeable(AcknowledgeOptions.DEFAULT).subscribe();
+        Disposable subscriber = channel.acknowledgeable().subscribe();
         assertThat(timers.untilTick(at(0))).isEqualTo(USERS_TICK);
         assertThat(timers.untilTick(at(100))).as("since the last").isEqualTo(USERS_TICK - 100);
         timers.tick(at(100));

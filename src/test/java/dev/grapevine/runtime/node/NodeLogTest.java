@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import dev.grapevine.InitialSyncs;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
@@ -13,7 +14,6 @@ import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.replicated.InitialSync;
 import java.time.Duration;
@@ -112,10 +112,10 @@ class NodeLogTest {
 
     @Test
     void aNodeThatIsReadyBeforeItIsFilledSaysWhatIsMissingOnce() {
-        syncChanged(new Filling(Filling.Stage.FILLING, List.of("carts"), 5, 9));
-        syncChanged(new Filling(Filling.Stage.TIMED_OUT, List.of("carts"), 7, 9), "data");
-        syncChanged(new Filling(Filling.Stage.TIMED_OUT, List.of("carts"), 8, 9));
-        syncChanged(Filling.FILLED);
+        syncChanged(InitialSyncs.of(InitialSync.Stage.SYNCING, List.of("carts"), 5, 9));
+        syncChanged(InitialSyncs.of(InitialSync.Stage.TIMED_OUT, List.of("carts"), 7, 9), "data");
+        syncChanged(InitialSyncs.of(InitialSync.Stage.TIMED_OUT, List.of("carts"), 8, 9));
+        syncChanged(InitialSyncs.COMPLETE);
         assertThat(lines())
                 .containsExactly(
                         "WARN shop/till-1: initial sync timed out; reporting ready with incomplete data ("
@@ -126,9 +126,9 @@ class NodeLogTest {
 
     @Test
     void aRefusalIsLoggedOnceWithItsReasonAndTheOverride() {
-        syncChanged(new Filling(Filling.Stage.SEEKING, List.of("a: expired"), 0, 0));
-        syncChanged(new Filling(Filling.Stage.SEEKING, List.of("a: expired", "b: expired"), 0, 0));
-        syncChanged(Filling.FILLED);
+        syncChanged(InitialSyncs.of(InitialSync.Stage.SEEKING, List.of("a: expired"), 0, 0));
+        syncChanged(InitialSyncs.of(InitialSync.Stage.SEEKING, List.of("a: expired", "b: expired"), 0, 0));
+        syncChanged(InitialSyncs.COMPLETE);
         assertThat(lines())
                 .containsExactly(
                         "WARN shop/till-1: not ready because the cluster refuses this node: [a: expired]. Correct that cause."
@@ -171,19 +171,26 @@ class NodeLogTest {
     }
 
     private void waitFor(String condition, Duration time) {
-        syncChanged(Filling.SEEKING, condition);
+        syncChanged(InitialSyncs.SEEKING, condition);
         nanos += time.toNanos();
         log.tick();
     }
 
-    private void syncChanged(Filling progress, String... unmet) {
-        log.initialSync().changed(InitialSync.from(progress, List.of(unmet)));
+    private void syncChanged(InitialSync progress, String... unmet) {
+        log.initialSync()
+                .changed(new InitialSync(
+                        progress.stage(),
+                        progress.missing(),
+                        progress.entries(),
+                        progress.expected(),
+                        List.of(unmet),
+                        List.of()));
     }
 
     @Test
     void aTimelySyncLogsOnlyThatTheNodeIsReady() {
-        syncChanged(new Filling(Filling.Stage.FILLING, List.of("carts"), 5, 9));
-        syncChanged(Filling.FILLED);
+        syncChanged(InitialSyncs.of(InitialSync.Stage.SYNCING, List.of("carts"), 5, 9));
+        syncChanged(InitialSyncs.COMPLETE);
         assertThat(lines()).containsExactly("INFO shop/till-1: ready as the only member; it has found no other so far");
     }
 

@@ -11,12 +11,12 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.DrainSubscription;
-import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.SubscriberOverflowException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -47,10 +47,12 @@ class AcknowledgeTest {
     private static final Origin ORIGIN = new Origin(new MemberId(1, 1), 1);
     private static final long SECOND = 1_000_000_000L;
 
-    private static final AcknowledgeOptions OPTIONS = AcknowledgeOptions.DEFAULT
+    private static final SubscriberOptions OPTIONS = SubscriberOptions.defaults()
             .withMaxUnacknowledged(2)
             .withTimeout(Duration.ofSeconds(10))
-            .withRedelivery(Duration.ofSeconds(1), 3, Duration.ofSeconds(60));
+            .withBackoff(Duration.ofSeconds(1), Duration.ofSeconds(1))
+            .withMaxAttempts(3)
+            .withMaxRetryTime(Duration.ofSeconds(60));
 
     private final ManualBacklog backlog = new ManualBacklog();
     private final List<Long> missed = new ArrayList<>();
@@ -94,8 +96,8 @@ class AcknowledgeTest {
                 backlog.backlog);
     }
 
-    private Flux<String> told(AcknowledgeOptions options) {
-        return channel.acknowledgeable(options).doOnNext(given::add).map(AcknowledgeTest::told);
+    private Flux<String> told(SubscriberOptions options) {
+        return channel.with(options).acknowledgeable().doOnNext(given::add).map(AcknowledgeTest::told);
     }
 
     private static String told(Acknowledgeable<String> next) {
@@ -122,10 +124,10 @@ class AcknowledgeTest {
     @Test
     void aTickChecksOnlyTheSubscriptionsThatHoldAMessage() {
         for (int i = 0; i < 100; i++) {
-            channel.acknowledgeable(OPTIONS).subscribe(Acknowledgeable::acknowledge);
+            channel.with(OPTIONS).acknowledgeable().subscribe(Acknowledgeable::acknowledge);
         }
-        channel.acknowledgeable(OPTIONS).subscribe(given::add);
-        Disposable cancelled = channel.acknowledgeable(OPTIONS).subscribe();
+        channel.with(OPTIONS).acknowledgeable().subscribe(given::add);
+        Disposable cancelled = channel.with(OPTIONS).acknowledgeable().subscribe();
         channel.offer("t", MessageBatch.messages(ORIGIN, 1, List.of(Bytes.utf8("a"))), DrainSubscription::wake);
         acknowledging.tick();
         cancelled.dispose();
@@ -187,7 +189,10 @@ class AcknowledgeTest {
     void aLargeMessageThatIsGivenUpMakesRoomForTheNext() {
         channel = channel(new Lengths());
         Bytes large = Bytes.wrap(new byte[60 << 20]);
-        AcknowledgeOptions once = OPTIONS.withMaxUnacknowledged(10).withRedelivery(Duration.ZERO, 1, Duration.ZERO);
+        SubscriberOptions once = OPTIONS.withMaxUnacknowledged(10)
+                .withBackoff(Duration.ZERO, Duration.ZERO)
+                .withMaxAttempts(1)
+                .withMaxRetryTime(Duration.ZERO);
         StepVerifier.create(told(once))
                 .then(() -> channel.offer(
                         Priority.NORMAL,
@@ -261,7 +266,9 @@ class AcknowledgeTest {
 
     @Test
     void whatWouldBeGivenAgainBeyondItsRetentionIsGivenUp() {
-        AcknowledgeOptions brief = OPTIONS.withRedelivery(Duration.ofSeconds(1), 100, Duration.ofSeconds(12));
+        SubscriberOptions brief = OPTIONS.withBackoff(Duration.ofSeconds(1), Duration.ofSeconds(1))
+                .withMaxAttempts(100)
+                .withMaxRetryTime(Duration.ofSeconds(12));
         StepVerifier.create(told(brief))
                 .then(() -> publish(1, "a"))
                 .expectNext("a1")
@@ -283,7 +290,10 @@ class AcknowledgeTest {
     @ParameterizedTest
     @MethodSource("forEver")
     void timesLongerThanNanosecondsCanTellMeanForEver(Duration forEver) {
-        AcknowledgeOptions kept = OPTIONS.withTimeout(forEver).withRedelivery(Duration.ofSeconds(1), 3, forEver);
+        SubscriberOptions kept = OPTIONS.withTimeout(forEver)
+                .withBackoff(Duration.ofSeconds(1), Duration.ofSeconds(1))
+                .withMaxAttempts(3)
+                .withMaxRetryTime(forEver);
         StepVerifier.create(told(kept))
                 .then(() -> publish(1, "a"))
                 .expectNext("a1")
@@ -295,7 +305,8 @@ class AcknowledgeTest {
                 .thenCancel()
                 .verify();
         given.clear();
-        StepVerifier.create(told(kept.withRedelivery(forEver, 3, forEver)))
+        StepVerifier.create(told(
+                        kept.withBackoff(forEver, forEver).withMaxAttempts(3).withMaxRetryTime(forEver)))
                 .then(() -> publish(2, "b", "c", "d"))
                 .expectNext("b1", "c1")
                 .then(() -> after(1))
@@ -309,8 +320,10 @@ class AcknowledgeTest {
 
     @Test
     void messagesGivenUpAtOnceAreToldInTheirOrder() {
-        AcknowledgeOptions twice =
-                OPTIONS.withMaxUnacknowledged(3).withRedelivery(Duration.ZERO, 2, Duration.ofDays(1));
+        SubscriberOptions twice = OPTIONS.withMaxUnacknowledged(3)
+                .withBackoff(Duration.ZERO, Duration.ZERO)
+                .withMaxAttempts(2)
+                .withMaxRetryTime(Duration.ofDays(1));
         StepVerifier.create(told(twice))
                 .then(() -> publish(1, "a", "b", "c", "d"))
                 .expectNext("a1", "b1", "c1")
@@ -324,7 +337,10 @@ class AcknowledgeTest {
 
     @Test
     void messagesGivenUpWhileNobodyAsksAreToldInTheirOrder() {
-        AcknowledgeOptions once = OPTIONS.withMaxUnacknowledged(3).withRedelivery(Duration.ZERO, 1, Duration.ZERO);
+        SubscriberOptions once = OPTIONS.withMaxUnacknowledged(3)
+                .withBackoff(Duration.ZERO, Duration.ZERO)
+                .withMaxAttempts(1)
+                .withMaxRetryTime(Duration.ZERO);
         StepVerifier.create(told(once), 2)
                 .then(() -> publish(1, "a", "b", "c"))
                 .expectNext("a1", "b1")
@@ -437,7 +453,8 @@ class AcknowledgeTest {
 
     @Test
     void acknowledgingAtOnceIsAsGoodAsLater() {
-        StepVerifier.create(channel.acknowledgeable(OPTIONS.withMaxUnacknowledged(1))
+        StepVerifier.create(channel.with(OPTIONS.withMaxUnacknowledged(1))
+                        .acknowledgeable()
                         .doOnNext(Acknowledgeable::acknowledge)
                         .map(AcknowledgeTest::told))
                 .then(() -> publish(1, "a", "b", "c"))
@@ -451,7 +468,8 @@ class AcknowledgeTest {
         assertThatThrownBy(() -> OPTIONS.withMaxUnacknowledged(0)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> OPTIONS.withMaxUnacknowledged(65_537)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> OPTIONS.withTimeout(Duration.ZERO)).isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> channel.acknowledgeable(OPTIONS.withBuffer(0, Overflow.ERROR)))
+        assertThatThrownBy(() ->
+                        channel.with(OPTIONS.withBuffer(0, Overflow.ERROR)).acknowledgeable())
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
@@ -461,12 +479,12 @@ class AcknowledgeTest {
     void everyMessageIsAcknowledgedOnceOrGivenUp(int seed) {
         SplittableRandom random = new SplittableRandom(seed);
         int window = 1 + random.nextInt(8);
-        AcknowledgeOptions options = OPTIONS.withMaxUnacknowledged(window).withBuffer(1000, Overflow.ERROR);
+        SubscriberOptions options = OPTIONS.withMaxUnacknowledged(window).withBuffer(1000, Overflow.ERROR);
         Map<Long, Integer> attempts = new HashMap<>();
         TreeSet<Long> acknowledged = new TreeSet<>();
         TreeSet<Long> lost = new TreeSet<>();
         List<Acknowledgeable<String>> open = new ArrayList<>();
-        channel.acknowledgeable(options).subscribe(next -> {
+        channel.with(options).acknowledgeable().subscribe(next -> {
             if (next.delivery() instanceof Gap<String> gap) {
                 assertThat(lost.add(gap.from())).isTrue();
                 assertThat(attempts).containsEntry(gap.from(), 3);

@@ -40,9 +40,10 @@ class HandleTest {
     private static final long SECOND = 1_000_000_000L;
 
     /** A pause of a second each time, three attempts, ten seconds for each. */
-    private static final SubscriberOptions OPTIONS = SubscriberOptions.DEFAULT
+    private static final SubscriberOptions OPTIONS = SubscriberOptions.defaults()
             .withTimeout(Duration.ofSeconds(10))
-            .withRedelivery(Duration.ofSeconds(1), Duration.ofSeconds(1), 3);
+            .withBackoff(Duration.ofSeconds(1), Duration.ofSeconds(1))
+            .withMaxAttempts(3);
 
     private final ManualBacklog backlog = new ManualBacklog();
     private final List<Long> missed = new ArrayList<>();
@@ -136,7 +137,7 @@ class HandleTest {
     @Test
     void byDefaultAPoisonMessageIsToldAfterTenAttemptsWithinAMinute() {
         long from = now;
-        StepVerifier.create(handled(SubscriberOptions.DEFAULT, HandleTest::failsWithB))
+        StepVerifier.create(handled(SubscriberOptions.defaults(), HandleTest::failsWithB))
                 .then(() -> publish(1, "a", "b", "c"))
                 .then(() -> {
                     while (!calls.contains("c")) {
@@ -294,7 +295,12 @@ class HandleTest {
 
     @Test
     void whoseFailuresNobodyTakesIsCalledForNoMore() {
-        StepVerifier.create(handled(OPTIONS.withRedelivery(Duration.ZERO, Duration.ZERO, 1), HandleTest::failsWithB), 1)
+        StepVerifier.create(
+                        handled(
+                                OPTIONS.withBackoff(Duration.ZERO, Duration.ZERO)
+                                        .withMaxAttempts(1),
+                                HandleTest::failsWithB),
+                        1)
                 .then(() -> publish(1, "b", "a", "b", "a"))
                 .expectNextCount(1)
                 .then(() -> assertThat(calls).containsExactly("b"))
@@ -321,7 +327,8 @@ class HandleTest {
     void optionsOutOfTheirBoundsAreRefused() {
         assertThatThrownBy(() -> channel.handle(null)).isInstanceOf(NullPointerException.class);
         assertThatThrownBy(() -> OPTIONS.withBuffer(0, Overflow.ERROR)).isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> OPTIONS.withRedelivery(Duration.ofSeconds(2), Duration.ofSeconds(1), 3))
+        assertThatThrownBy(() -> OPTIONS.withBackoff(Duration.ofSeconds(2), Duration.ofSeconds(1))
+                        .withMaxAttempts(3))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 }

@@ -30,6 +30,7 @@ import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.SubscriberOverflowException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -103,7 +104,9 @@ class TopicChannelTest {
     @Test
     void messagesOfATopicThatIsOfAnotherOrderElsewhereAreCountedAndGivenToNobody() {
         TopicChannel<String> channel = channel(Codecs.utf8());
-        StepVerifier.create(channel.deliveries(9, Overflow.ERROR).map(TopicChannelTest::told))
+        StepVerifier.create(channel.with(SubscriberOptions.defaults().withBuffer(9, Overflow.ERROR))
+                        .deliveries()
+                        .map(TopicChannelTest::told))
                 .then(() -> channel.offer(StreamName.causal("t"), words(1, "garbage"), DrainSubscription::wake))
                 .then(() -> channel.offer("t", words(1, "a"), DrainSubscription::wake))
                 .then(() -> channel.offer(StreamName.critical("t"), words(1, "b"), DrainSubscription::wake))
@@ -116,7 +119,11 @@ class TopicChannelTest {
     @Test
     void aCriticalMessagePassesNormalOnesThatWaitForTheSubscriber() {
         TopicChannel<String> channel = channel(Codecs.utf8());
-        StepVerifier.create(channel.deliveries(9, Overflow.ERROR).map(TopicChannelTest::told), 1)
+        StepVerifier.create(
+                        channel.with(SubscriberOptions.defaults().withBuffer(9, Overflow.ERROR))
+                                .deliveries()
+                                .map(TopicChannelTest::told),
+                        1)
                 .then(() -> channel.offer(Priority.NORMAL, words(1, "a", "b", "c"), DrainSubscription::wake))
                 .expectNext("NORMAL 1 a")
                 .then(() -> channel.offer(Priority.CRITICAL, words(1, "fire"), DrainSubscription::wake))
@@ -129,7 +136,11 @@ class TopicChannelTest {
     @Test
     void normalMessagesThatOverflowTakeNoRoomFromCriticalOnes() {
         TopicChannel<String> channel = channel(Codecs.utf8());
-        StepVerifier.create(channel.deliveries(2, Overflow.DROP_OLDEST).map(TopicChannelTest::told), 0)
+        StepVerifier.create(
+                        channel.with(SubscriberOptions.defaults().withBuffer(2, Overflow.DROP_OLDEST))
+                                .deliveries()
+                                .map(TopicChannelTest::told),
+                        0)
                 .then(() -> channel.offer(Priority.CRITICAL, words(1, "fire", "flood"), DrainSubscription::wake))
                 .then(() -> channel.offer(Priority.NORMAL, words(1, "a", "b", "c", "d"), DrainSubscription::wake))
                 .thenRequest(9)
@@ -142,7 +153,11 @@ class TopicChannelTest {
     @Test
     void criticalMessagesThatOverflowEndASubscriptionThatAskedForIt() {
         TopicChannel<String> channel = channel(Codecs.utf8());
-        StepVerifier.create(channel.deliveries(1, Overflow.ERROR).map(TopicChannelTest::told), 0)
+        StepVerifier.create(
+                        channel.with(SubscriberOptions.defaults().withBuffer(1, Overflow.ERROR))
+                                .deliveries()
+                                .map(TopicChannelTest::told),
+                        0)
                 .then(() -> channel.offer(Priority.NORMAL, words(1, "a"), DrainSubscription::wake))
                 .then(() -> channel.offer(Priority.CRITICAL, words(1, "fire", "flood"), DrainSubscription::wake))
                 .thenRequest(9)
@@ -153,12 +168,14 @@ class TopicChannelTest {
     @Test
     void nothingIsKeptForASubscriberThatCancelledAsItSubscribed() {
         TopicChannel<String> channel = channel(Codecs.utf8());
-        channel.messages(1, Overflow.DROP_OLDEST).subscribe(new BaseSubscriber<Message<String>>() {
-            @Override
-            protected void hookOnSubscribe(Subscription subscription) {
-                subscription.cancel();
-            }
-        });
+        channel.with(SubscriberOptions.defaults().withBuffer(1, Overflow.DROP_OLDEST))
+                .messages()
+                .subscribe(new BaseSubscriber<Message<String>>() {
+                    @Override
+                    protected void hookOnSubscribe(Subscription subscription) {
+                        subscription.cancel();
+                    }
+                });
         channel.offer(
                 Priority.NORMAL,
                 MessageBatch.messages(ORIGIN, 1, List.of(Bytes.utf8("a"), Bytes.utf8("b"))),
@@ -169,9 +186,12 @@ class TopicChannelTest {
     @Test
     void anErrorHookThatThrowsAnErrorDoesNotEndTheSubscription() {
         TopicChannel<String> channel = channel(picky(new IllegalArgumentException("no")));
-        StepVerifier.create(channel.deliveries(9, Overflow.ERROR, (message, error) -> {
-                            throw new AssertionError("provoked");
-                        })
+        StepVerifier.create(channel.with(SubscriberOptions.defaults()
+                                .withBuffer(9, Overflow.ERROR)
+                                .withUndecodable((message, error) -> {
+                                    throw new AssertionError("provoked");
+                                }))
+                        .deliveries()
                         .map(delivery -> delivery instanceof Message<String> message ? message.value() : "gap"))
                 .then(() -> channel.offer(
                         Priority.NORMAL,
@@ -221,7 +241,10 @@ class TopicChannelTest {
     void aFatalErrorOfACodecMakesTheMessageUndecodableAndTheNextOneIsDelivered(Throwable thrown) {
         TopicChannel<String> channel = channel(picky(thrown));
         List<Throwable> told = new ArrayList<>();
-        StepVerifier.create(channel.deliveries(9, Overflow.ERROR, (message, error) -> told.add(error))
+        StepVerifier.create(channel.with(SubscriberOptions.defaults()
+                                .withBuffer(9, Overflow.ERROR)
+                                .withUndecodable((message, error) -> told.add(error)))
+                        .deliveries()
                         .map(delivery -> delivery instanceof Message<String> message ? message.value() : "gap"))
                 .then(() -> channel.offer(
                         Priority.NORMAL,
@@ -378,17 +401,19 @@ class TopicChannelTest {
     void aRequestOfNothingEndsTheSubscriptionWithAnError(long wrong) {
         TopicChannel<String> channel = channel(Codecs.utf8());
         List<Throwable> errors = new ArrayList<>();
-        channel.deliveries(9, Overflow.ERROR).subscribe(new BaseSubscriber<>() {
-            @Override
-            protected void hookOnSubscribe(Subscription subscription) {
-                subscription.request(wrong);
-            }
+        channel.with(SubscriberOptions.defaults().withBuffer(9, Overflow.ERROR))
+                .deliveries()
+                .subscribe(new BaseSubscriber<>() {
+                    @Override
+                    protected void hookOnSubscribe(Subscription subscription) {
+                        subscription.request(wrong);
+                    }
 
-            @Override
-            protected void hookOnError(Throwable error) {
-                errors.add(error);
-            }
-        });
+                    @Override
+                    protected void hookOnError(Throwable error) {
+                        errors.add(error);
+                    }
+                });
         assertThat(errors).singleElement().isInstanceOf(IllegalArgumentException.class);
     }
 }

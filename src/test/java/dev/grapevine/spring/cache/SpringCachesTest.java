@@ -282,10 +282,11 @@ class SpringCachesTest {
     void aCacheOfCaffeineTakesTwoCalls() {
         start();
         var local = Caffeine.newBuilder().<String, String>build();
-        there.getBean(SharedCaches.class).register("names", Codecs.utf8(), local::invalidate, local::invalidateAll);
+        there.getBean(SharedCaches.class)
+                .registerTracked("names", Codecs.utf8(), local::invalidate, local::invalidateAll);
         local.put("apple", "old");
         here.getBean(SharedCaches.class)
-                .register("names", Codecs.utf8(), key -> {}, () -> {})
+                .registerTracked("names", Codecs.utf8(), key -> {}, () -> {})
                 .evict("apple");
         await(() -> local.getIfPresent("apple") == null);
     }

@@ -102,7 +102,7 @@ class SimulatedApplicationTest {
     void aCacheForgetsWhatAnotherMemberEvictsAndKeepsTheReloadedValue() {
         Cache prices = caches.getCache("prices");
         SharedCache<String> other = new SharedCaches(cluster.node(1), cluster.scheduler())
-                .register("prices", Codecs.utf8(), key -> {}, () -> {});
+                .registerTracked("prices", Codecs.utf8(), key -> {}, () -> {});
         cluster.advance(Duration.ofSeconds(5));
 
         prices.put("apple", "old");

@@ -2,9 +2,9 @@ package dev.grapevine.spring.event;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.cache.SharedCache;
 import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.membership.MemberId;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -32,20 +32,20 @@ class VirtualTimeTest {
     VirtualTimeScheduler time;
 
     @Autowired
-    @Qualifier(EventSupport.SCHEDULER) Scheduler events;
+    @Qualifier(EventSupport.SCHEDULER)
+    Scheduler events;
 
     @Test
     void stepVerifierLetsTheTimeOfCachesPass() {
         Sinks.Many<String> evicted = Sinks.many().unicast().onBackpressureBuffer();
-        SharedCache<String> prices =
-                caches.register("prices", Codecs.utf8(), evicted::tryEmitNext, () -> evicted.tryEmitNext("all"));
+        caches.registerTracked("prices", Codecs.utf8(), evicted::tryEmitNext, () -> evicted.tryEmitNext("all"));
+        String markOfALostEviction = new MemberId(0, 1) + " 1 prices 1";
 
         StepVerifier.withVirtualTime(evicted::asFlux, () -> time, Long.MAX_VALUE)
-                .then(() -> prices.evict("apple"))
-                .expectNext("apple")
+                .then(() -> caches.awaitEvictions(markOfALostEviction).subscribe())
                 .expectNoEvent(Duration.ofMillis(900))
                 .thenAwait(Duration.ofSeconds(2))
-                .expectNext("apple")
+                .expectNext("all")
                 .thenCancel()
                 .verify(Applications.SOON);
     }

@@ -8,7 +8,7 @@ import dev.grapevine.queue.DeadLetterException;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.RemoteFailureException;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.handler.Shop.Price;
 import java.time.Duration;
@@ -99,7 +99,7 @@ abstract class HandlerContract {
 
     @Test
     void aRequestOfAnotherTypeFailsAndTheNextSucceeds() {
-        Service<List<Price>, Price> wrong = caller().service("plain", baskets(), json.codec(Price.class));
+        RequestService<List<Price>, Price> wrong = caller().service("plain", baskets(), json.codec(Price.class));
         assertThat(reason(wrong.request(List.of(APPLE)))).contains("java.lang.String");
         verify(service("plain").request("apple"))
                 .expectNext(APPLE)
@@ -152,7 +152,7 @@ abstract class HandlerContract {
         assertThat(shop.done).containsExactly("rye", "spelt");
     }
 
-    private Service<String, Price> service(String name) {
+    private RequestService<String, Price> service(String name) {
         return caller().service(name, json.codec(String.class), json.codec(Price.class));
     }
 

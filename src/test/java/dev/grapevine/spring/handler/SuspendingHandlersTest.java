@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.GrapevineJsonAutoConfiguration;
@@ -81,7 +81,7 @@ class SuspendingHandlersTest {
 
     @Test
     void theResultOrExceptionOfAFunctionIsTheReply() {
-        Service<String, List<Long>> prices =
+        RequestService<String, List<Long>> prices =
                 grapevine.service("prices", text, json.codec(new ParameterizedTypeReference<List<Long>>() {}));
 
         assertThat(prices.request("tea").block(PATIENCE)).containsExactly(1L, 2L);
@@ -93,7 +93,7 @@ class SuspendingHandlersTest {
 
     @Test
     void aFlowIsAStream() {
-        Service<String, String> quotes = grapevine.service("quotes", text, text);
+        RequestService<String, String> quotes = grapevine.service("quotes", text, text);
 
         assertThat(quotes.stream("tea").collectList().block(PATIENCE)).containsExactly("tea 1", "tea 2");
         assertThat(quotes.request("tea").block(PATIENCE)).isEqualTo("tea 1");

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.Grapevine;
 import dev.grapevine.request.Answer;
 import dev.grapevine.request.RemoteFailureException;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.GrapevineJsonAutoConfiguration;
@@ -95,7 +95,7 @@ class TransactionalResponderTest {
         assertThat(rows()).hasSize(name.endsWith("commit") ? 1 : 0);
     }
 
-    private Service<String, String> service(String name) {
+    private RequestService<String, String> service(String name) {
         return grapevine.service(name, json.codec(String.class), json.codec(String.class));
     }
 

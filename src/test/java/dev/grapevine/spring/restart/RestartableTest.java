@@ -25,7 +25,6 @@ import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
 import dev.grapevine.replicated.UnreadableEntryException;
 import dev.grapevine.request.RequestService;
-import dev.grapevine.request.Service;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
@@ -52,7 +51,6 @@ class RestartableTest {
             Map.entry(Topic.class, RestartableTopic.class),
             Map.entry(TopicPattern.class, RestartablePattern.class),
             Map.entry(RequestService.class, RestartableService.class),
-            Map.entry(Service.class, RestartableService.class),
             Map.entry(WorkQueue.class, RestartableQueue.class),
             Map.entry(QueueAdmin.class, RestartableQueueAdmin.class),
             Map.entry(RateLimiter.class, RestartableLimiter.class),
@@ -97,8 +95,8 @@ class RestartableTest {
                 () -> Grapevine.builder("restartable").bind("127.0.0.1:0").build(),
                 GrapevineTracing.NONE,
                 leases -> leases);
-        TopicPattern<String> pattern =
-                bean.matching("a.*", Codecs.utf8()).with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED));
+        TopicPattern<String> pattern = bean.matching("a.*", Codecs.utf8())
+                .with(SubscriberOptions.defaults().withStart(Start.RETAINED));
         bean.start().then(bean.stop()).block(patience);
         bean.renew();
         try {

@@ -4,7 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.queue.Job;
 import dev.grapevine.queue.WorkQueue;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.event.RemoteEvent;
 import dev.grapevine.spring.event.SharedEvent;
@@ -91,7 +91,7 @@ final class TracedShop {
     static class Front {
 
         final Topic<String> orders;
-        final Service<String, String> prices;
+        final RequestService<String, String> prices;
         final WorkQueue<String> mails;
         private final ApplicationEventPublisher events;
         private final TransactionalOperator transaction = TransactionalOperator.create(

@@ -10,7 +10,7 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineTracing;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.spring.tracing.TracedShop.Back;
 import dev.grapevine.spring.tracing.TracedShop.Changed;
 import dev.grapevine.spring.tracing.TracedShop.Front;
@@ -255,7 +255,8 @@ abstract class TracesCrossInstances {
     void aHandlersThreadInheritsNothingFromWhoeverWokeIt() {
         Hooks.enableAutomaticContextPropagation();
         ObservationRegistry registry = front.getBean(ObservationRegistry.class);
-        Service<String, String> local = front.getBean(Grapevine.class).service("local", Codecs.utf8(), Codecs.utf8());
+        RequestService<String, String> local =
+                front.getBean(Grapevine.class).service("local", Codecs.utf8(), Codecs.utf8());
         local.serve(request -> Mono.justOrEmpty(
                                 registry.getCurrentObservation().getContext().getParentObservation())
                         .mapNotNull(parent -> parent.getContextView().getName()))

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 
 class InitialSyncTrackerTest {
 
+    private static final Filling FILLED = new Filling(Filling.Stage.FILLED, List.of(), 0, 0);
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private final Map<String, CausalContext> here = new TreeMap<>();
@@ -56,7 +57,7 @@ class InitialSyncTrackerTest {
         look(true);
         assertThat(readiness.filling()).isEqualTo(Filling.SEEKING);
         look(false);
-        assertThat(readiness.filling()).isEqualTo(Filling.FILLED);
+        assertThat(readiness.filling()).isEqualTo(FILLED);
     }
 
     @Test
@@ -72,7 +73,7 @@ class InitialSyncTrackerTest {
         readiness.digest(PEER, "flags", context(900), now); // what is written later delays nothing
         here.put("flags", context(7));
         look(true);
-        assertThat(readiness.filling()).isEqualTo(Filling.FILLED);
+        assertThat(readiness.filling()).isEqualTo(FILLED);
     }
 
     @Test
@@ -88,7 +89,7 @@ class InitialSyncTrackerTest {
         look(true);
         assertThat(readiness.filling().isReady()).isFalse();
         look(false);
-        assertThat(readiness.filling()).isEqualTo(Filling.FILLED);
+        assertThat(readiness.filling()).isEqualTo(FILLED);
     }
 
     @Test
@@ -102,7 +103,7 @@ class InitialSyncTrackerTest {
         assertThat(readiness.filling().missing()).containsExactly("the stores of " + PEER);
         pass(100);
         look(false);
-        assertThat(readiness.filling()).isEqualTo(Filling.FILLED);
+        assertThat(readiness.filling()).isEqualTo(FILLED);
     }
 
     @Test
@@ -166,7 +167,7 @@ class InitialSyncTrackerTest {
         assertThat(readiness.filling()).isEqualTo(new Filling(Stage.FILLING, List.of("flags"), 0, 5));
         here.put("flags", context(7));
         look(false);
-        assertThat(readiness.filling()).isEqualTo(Filling.FILLED);
+        assertThat(readiness.filling()).isEqualTo(FILLED);
     }
 
     @Test
@@ -244,9 +245,9 @@ class InitialSyncTrackerTest {
         assertThat(look(true)).containsExactly("seeds");
         assertThat(look(new Cluster(new PeerSearch(false, true, List.of("a: expired")), peer -> true, 0, false, 1)))
                 .containsExactly("accepted");
-        assertThat(readiness.filling().refusals()).containsExactly("a: expired");
+        assertThat(readiness.filling()).isEqualTo(new Filling(Filling.Stage.SEEKING, List.of("a: expired"), 0, 0));
         assertThat(look(false)).containsExactly("grace-period");
-        assertThat(readiness.filling().refusals()).isEmpty();
+        assertThat(readiness.filling().missing()).isEmpty();
         pass(5000);
         assertThat(look(new Cluster(done, peer -> true, 1, false, 1))).containsExactly("stored-state");
         readiness.linkUp(PEER, now);
