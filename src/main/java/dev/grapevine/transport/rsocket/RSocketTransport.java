@@ -65,19 +65,7 @@ public final class RSocketTransport implements Transport {
      * @return the transport
      */
     public static RSocketTransport create(LinkLimits limits, String name) {
-        return create(limits, name, true);
-    }
-
-    /**
-     * Creates a transport. Its thread starts on first use and stops on {@link #dispose()}.
-     *
-     * @param limits the link limits, which should be the same on all members
-     * @param name the node name; the thread is named {@code grapevine-<name>}
-     * @param daemon whether the thread is a daemon, so that it does not keep the JVM alive
-     * @return the transport
-     */
-    public static RSocketTransport create(LinkLimits limits, String name, boolean daemon) {
-        return create(limits, name, daemon, null);
+        return create(limits, name, true, null);
     }
 
     /**
