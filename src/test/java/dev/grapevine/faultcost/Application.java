@@ -1,5 +1,6 @@
 package dev.grapevine.faultcost;
 
+import dev.grapevine.AnyRelease;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.faultcost.Figure.Column;
@@ -34,7 +35,7 @@ final class Application {
         events = node.topic("events", Codecs.utf8());
         settings = node.map("settings", Codecs.utf8());
         carts = node.map("carts", Codecs.utf8()).withReadYourWrites();
-        prices = node.service("prices", Codecs.utf8(), Codecs.utf8());
+        prices = AnyRelease.service(node, "prices");
         mails = node.queue("mails", Codecs.utf8());
         leases = node.leases(leaseRule);
         limiter = node.rateLimiter("api", RateLimit.of(100, Duration.ofMinutes(1)));

@@ -1,5 +1,6 @@
 package dev.grapevine.process;
 
+import dev.grapevine.AnyRelease;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Member;
@@ -71,7 +72,7 @@ final class CallMember {
     private CallMember(Grapevine node, CallJournal journal) {
         this.node = node;
         this.journal = journal;
-        service = node.service("replies", Codecs.utf8(), Codecs.utf8());
+        service = AnyRelease.service(node, "replies");
         queue = node.queue("jobs", Codecs.utf8());
     }
 
