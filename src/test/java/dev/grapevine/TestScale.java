@@ -17,11 +17,14 @@ public final class TestScale {
 
     /** As {@link #seeds(int)}, with a limit on the reduced number. {@code -Dsimulations=Name:seeds} overrides both. */
     public static int seeds(int maxReduced, int full) {
+        return selectedSeedsOr(size(Math.min(maxReduced, (full + 9) / 10), full));
+    }
+
+    /** The number of {@code -Dsimulations=Name:seeds}, or else this one, which is not reduced. */
+    public static int selectedSeedsOr(int seeds) {
         String selection = System.getProperty("simulations", "");
         int colon = selection.indexOf(':');
-        return colon >= 0
-                ? Integer.parseInt(selection.substring(colon + 1))
-                : size(Math.min(maxReduced, (full + 9) / 10), full);
+        return colon >= 0 ? Integer.parseInt(selection.substring(colon + 1)) : seeds;
     }
 
     /** Any other size, such as a number of entries or rounds. */

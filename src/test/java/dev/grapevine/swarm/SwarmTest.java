@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 class SwarmTest {
 
-    private static final int AIMED_CI_SEEDS = PlanGenerator.CYCLE;
+    /** Even the reduced run has a whole cycle. */
+    private static final int AIMED_SEEDS = TestScale.size(PlanGenerator.CYCLE, 1_000);
+
+    private static final long FIRST_SEED = Long.getLong("grapevine.swarm.firstSeed", 1);
 
     private static final Audit TOTAL = new Audit();
 
@@ -48,23 +51,12 @@ class SwarmTest {
 
     @Test
     void theGuaranteesHoldUnderAimedAndRepeatedFaults() {
-        verify(TestScale.seeds(AIMED_CI_SEEDS, 1_000), PlanGenerator::aimed);
-    }
-
-    /** Their seeds end the cycle, beyond the reduced number that the first tiers run. */
-    @Test
-    void atomicMapsAreLinearizableUnderEveryKindOfFault() {
-        List<Plan> plans = LongStream.rangeClosed(1, PlanGenerator.CYCLE)
-                .mapToObj(PlanGenerator::aimed)
-                .filter(plan -> plan.has(Feature.ATOMIC_MAPS))
-                .toList();
-
-        verify(plans.size(), seed -> plans.get(Math.floorMod(seed - 1, plans.size())));
+        verify(TestScale.selectedSeedsOr(AIMED_SEEDS), PlanGenerator::aimed);
     }
 
     @Test
-    void everyWorkloadMeetsEveryKindOfFaultWithinTheSeedsOfCi() {
-        List<Plan> plans = LongStream.rangeClosed(1, AIMED_CI_SEEDS)
+    void everyWorkloadMeetsEveryKindOfFaultWithinTheSeedsThatRun() {
+        List<Plan> plans = LongStream.range(FIRST_SEED, FIRST_SEED + AIMED_SEEDS)
                 .mapToObj(PlanGenerator::aimed)
                 .toList();
         for (Feature workload : Feature.WORKLOADS) {
@@ -78,7 +70,7 @@ class SwarmTest {
     }
 
     private void verify(int seeds, LongFunction<Plan> generator) {
-        Seeds.run("SwarmTest", Long.getLong("grapevine.swarm.firstSeed", 1), seeds, seed -> {
+        Seeds.run("SwarmTest", FIRST_SEED, seeds, seed -> {
             Plan plan = generator.apply(seed);
             Audit audit = new SwarmRun(plan).execute().audit;
             TOTAL.add(audit);
