@@ -50,7 +50,13 @@ public enum GoldenDirectory {
      * Touches with a duration, jobs that were made due, and a retrying job's root cause, written by 2247f0d5 on three
      * members. The directory was copied at 00:15:00.
      */
-    RELEASE_0_8("release-0.8.0");
+    RELEASE_0_8("release-0.8.0"),
+
+    /**
+     * Atomic maps, written by 6f438fa7 on three members. The directory was copied at 00:15:00, five seconds after a
+     * removal, and two seconds after a partition had interrupted another member's round.
+     */
+    RELEASE_0_9("release-0.9.0");
 
     private final String folder;
 
