@@ -34,7 +34,7 @@
        mvn -Dquick package                       builds only the jar and its sources, into target-quick
        mvn -f samples -Dquick verify             tests the samples; -Pfull adds their longest tests
        The last release is compiled once from the git history, into target-released. If the history lacks its commit,
-       Maven skips the comparisons, and .ci/run fails. -->
+       Maven skips the compatibility tests, and .ci/run fails. -->
   <properties>
     <!-- The timestamp of all jar entries, for reproducible builds. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
@@ -70,10 +70,10 @@
     <sample.main/>
     <sample.arguments/>
     <sample.jvm/>
-    <!-- The latest release (0.9.0), built from the git history for the API comparison and the rolling-upgrade tests. -->
+    <!-- The latest release (0.9.0), built from the git history for the compatibility tests. -->
     <grapevine.released>6f438fa7b1c4</grapevine.released>
     <grapevine.released.jars>${project.basedir}/target-released/${grapevine.released}</grapevine.released.jars>
-    <!-- Whether to fail, instead of skipping the comparisons, if the release cannot be built. -->
+    <!-- Whether to fail, instead of skipping these tests, if the release cannot be built. -->
     <grapevine.released.required>false</grapevine.released.required>
     <jacoco.agent/>
     <!-- Compiler arguments, which the profile lint sets. -->
@@ -689,6 +689,7 @@
             <grapevine.full>${grapevine.full}</grapevine.full>
             <grapevine.checkInvariants>true</grapevine.checkInvariants>
             <grapevine.released.jars>${grapevine.released.jars}</grapevine.released.jars>
+            <maven.home>${maven.home}</maven.home>
             <!-- Otherwise every Spring web application waits two seconds when it closes. Nodes do not use this setting. -->
             <reactor.netty.ioShutdownQuietPeriod>0</reactor.netty.ioShutdownQuietPeriod>
           </systemPropertyVariables>
@@ -1037,7 +1038,7 @@
         <version>3.1.0</version>
         <executions>
           <execution>
-            <!-- Builds the latest release once, for the API comparison and the upgrade tests. -->
+            <!-- Builds the latest release once, for the compatibility tests. -->
             <id>released</id>
             <phase>${grapevine.released.phase}</phase>
             <goals><goal>run</goal></goals>
@@ -1053,7 +1054,7 @@
                 <available property="released.built" file="${grapevine.released.jars}"/>
                 <property name="released.missing" value="Release ${grapevine.released} can be built only on Linux or macOS, from the full git history."/>
                 <fail if="${grapevine.released.required}" unless="released.built" message="${released.missing}"/>
-                <echo unless:set="released.built" message="SKIPPING the API comparison and the upgrade tests. ${released.missing}"/>
+                <echo unless:set="released.built" message="SKIPPING the compatibility tests. ${released.missing}"/>
               </target>
             </configuration>
           </execution>
@@ -1194,7 +1195,7 @@
       <properties>
         <grapevine.tier>ci</grapevine.tier>
         <grapevine.ci.phase>integration-test</grapevine.ci.phase>
-        <grapevine.released.phase>pre-integration-test</grapevine.released.phase>
+        <grapevine.released.phase>process-test-classes</grapevine.released.phase>
         <grapevine.brief>false</grapevine.brief>
       </properties>
     </profile>
@@ -1210,7 +1211,7 @@
         <grapevine.excluded-tags/>
         <grapevine.full>true</grapevine.full>
         <grapevine.ci.phase>integration-test</grapevine.ci.phase>
-        <grapevine.released.phase>pre-integration-test</grapevine.released.phase>
+        <grapevine.released.phase>process-test-classes</grapevine.released.phase>
         <grapevine.brief>false</grapevine.brief>
       </properties>
     </profile>

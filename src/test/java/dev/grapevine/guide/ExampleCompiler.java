@@ -4,14 +4,17 @@ import static java.util.stream.Collectors.joining;
 
 import com.sun.source.tree.CompilationUnitTree;
 import com.sun.source.util.JavacTask;
+import java.io.File;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.tools.Diagnostic;
 import javax.tools.DiagnosticCollector;
 import javax.tools.JavaCompiler;
@@ -21,18 +24,39 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 import org.jspecify.annotations.NullMarked;
 
-/** Compiles the Java blocks of a Markdown page. A block is a whole file, members of a class, or statements. */
+/**
+ * Compiles source files, or the Java blocks of a Markdown page. A block is a whole file, members of a class, or
+ * statements.
+ */
 @NullMarked
 final class ExampleCompiler implements AutoCloseable {
 
     private static final Pattern BLOCK = Pattern.compile("(?ms)^ *```java$(.*?)^ *```$");
     private static final Pattern IMPORT = Pattern.compile("(?m)^ *import .*?;");
-    private static final List<String> OPTIONS = List.of(
-            "-proc:none", "-Xlint:deprecation,removal,unchecked", "-classpath", System.getProperty("java.class.path"));
 
     private final JavaCompiler javac = ToolProvider.getSystemJavaCompiler();
     // Shared, so that the jars of the class path are indexed once.
     private final StandardJavaFileManager files = javac.getStandardFileManager(null, null, StandardCharsets.UTF_8);
+    private final List<String> options;
+
+    ExampleCompiler(String classPath) {
+        // An error must hide no other.
+        options = List.of(
+                "-proc:none",
+                "-Xlint:deprecation,removal,unchecked",
+                "-Xmaxerrs",
+                "10000",
+                "-XDshould-stop.ifError=FLOW",
+                "-cp",
+                classPath);
+    }
+
+    /** The tests' class path without the tests, whose classes no application has. */
+    static String libraries() {
+        return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
+                .filter(entry -> !Path.of(entry).endsWith("test-classes"))
+                .collect(joining(File.pathSeparator));
+    }
 
     /**
      * Returns the errors, warnings and dropped publishers of a page, each with its line.
@@ -40,6 +64,28 @@ final class ExampleCompiler implements AutoCloseable {
      * @param context the imports and class members that the blocks may assume
      */
     List<String> problems(String page, String context) throws IOException {
+        return compile(page, context).map(ExampleCompiler::describe).toList();
+    }
+
+    /** As {@link #problems}, without the warnings. */
+    List<String> errors(String page, String context) throws IOException {
+        return compile(page, context)
+                .filter(ExampleCompiler::isError)
+                .map(ExampleCompiler::describe)
+                .toList();
+    }
+
+    /** Returns the errors of source files, each with its file's name and its line. */
+    List<String> errors(List<Path> sources) throws IOException {
+        DiagnosticCollector<JavaFileObject> diagnostics = new DiagnosticCollector<>();
+        task(files.getJavaFileObjectsFromPaths(sources), diagnostics).analyze();
+        return diagnostics.getDiagnostics().stream()
+                .filter(ExampleCompiler::isError)
+                .map(ExampleCompiler::describe)
+                .toList();
+    }
+
+    private Stream<Diagnostic<? extends JavaFileObject>> compile(String page, String context) throws IOException {
         String imports = imports(context);
         List<Source> sources = new ArrayList<>();
         sources.add(new Source("context", imports + "class Context {" + withoutImports(context) + "\n}"));
@@ -54,9 +100,7 @@ final class ExampleCompiler implements AutoCloseable {
         Iterable<? extends CompilationUnitTree> units = task.parse();
         task.analyze();
         units.forEach(unit -> new DroppedPublisherScanner(task, unit).scan(unit, null));
-        return diagnostics.getDiagnostics().stream()
-                .map(ExampleCompiler::describe)
-                .toList();
+        return diagnostics.getDiagnostics().stream();
     }
 
     private Source wrap(String code, String imports, String name) throws IOException {
@@ -77,8 +121,9 @@ final class ExampleCompiler implements AutoCloseable {
         return diagnostics.getDiagnostics().size();
     }
 
-    private JavacTask task(List<Source> sources, DiagnosticCollector<JavaFileObject> diagnostics) {
-        return (JavacTask) javac.getTask(null, files, diagnostics, OPTIONS, null, sources);
+    private JavacTask task(
+            Iterable<? extends JavaFileObject> sources, DiagnosticCollector<JavaFileObject> diagnostics) {
+        return (JavacTask) javac.getTask(null, files, diagnostics, options, null, sources);
     }
 
     private static String imports(String code) {
@@ -89,9 +134,20 @@ final class ExampleCompiler implements AutoCloseable {
         return IMPORT.matcher(code).replaceAll("");
     }
 
+    private static boolean isError(Diagnostic<?> problem) {
+        return problem.getKind() == Diagnostic.Kind.ERROR;
+    }
+
     private static String describe(Diagnostic<? extends JavaFileObject> problem) {
-        String place = problem.getSource() instanceof Source source ? source.label + " " + problem.getLineNumber() : "";
-        return place + ": " + problem.getMessage(Locale.ROOT);
+        JavaFileObject file = problem.getSource();
+        String message = problem.getMessage(Locale.ROOT);
+        if (file == null) {
+            return message;
+        }
+        String label = file instanceof Source source
+                ? source.label
+                : Path.of(file.toUri()).getFileName().toString();
+        return label + " " + problem.getLineNumber() + ": " + message;
     }
 
     @Override

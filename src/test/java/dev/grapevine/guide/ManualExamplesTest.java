@@ -3,10 +3,7 @@ package dev.grapevine.guide;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
@@ -24,32 +21,20 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("ci")
 class ManualExamplesTest {
 
-    private static final Path DOCS = Path.of("docs");
-    private static final Path CONTEXTS = Path.of("src/test/resources/manual");
+    private static final Manual MANUAL = new Manual(Path.of(""));
 
     @AutoClose
-    private static final ExampleCompiler COMPILER = new ExampleCompiler();
+    private static final ExampleCompiler COMPILER = new ExampleCompiler(ExampleCompiler.libraries());
 
     static Stream<String> pages() throws IOException {
-        List<String> pages = new ArrayList<>(List.of("README"));
-        try (Stream<Path> files = Files.walk(DOCS)) {
-            for (Path file : files.sorted().toList()) {
-                String name = DOCS.relativize(file).toString().replace('\\', '/');
-                if (name.endsWith(".md") && Files.readString(file).contains("```java")) {
-                    pages.add(name.substring(0, name.length() - ".md".length()));
-                }
-            }
-        }
-        return pages.stream().filter(page -> page.startsWith(System.getProperty("page", "")));
+        return MANUAL.pages().stream().filter(page -> page.startsWith(System.getProperty("page", "")));
     }
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("pages")
     void examplesCompileWithoutWarningsAndDropNoPublisher(String name) throws IOException {
-        Path page = name.equals("README") ? Path.of("README.md") : DOCS.resolve(name + ".md");
-
-        assertThat(COMPILER.problems(Files.readString(page), context("common") + context(name)))
-                .as(page.toString())
+        assertThat(COMPILER.problems(MANUAL.text(name), MANUAL.context(name)))
+                .as(name)
                 .isEmpty();
     }
 
@@ -66,7 +51,7 @@ class ManualExamplesTest {
             package shop; public class Shop { Grapevine node; }     | cannot find symbol
             """)
     void aFaultyExampleIsReportedWithItsLine(String code, String problem) throws IOException {
-        assertThat(COMPILER.problems("# Page\n\n```java\n" + code + "\n```\n", context("common")))
+        assertThat(COMPILER.problems("# Page\n\n```java\n" + code + "\n```\n", MANUAL.commonContext()))
                 .singleElement()
                 .asString()
                 .startsWith("line 4: ")
@@ -83,11 +68,6 @@ class ManualExamplesTest {
                 ```
                 """;
 
-        assertThat(COMPILER.problems(page, context("common"))).isEmpty();
-    }
-
-    private static String context(String name) throws IOException {
-        Path file = CONTEXTS.resolve(name + ".txt");
-        return Files.exists(file) ? Files.readString(file) : "";
+        assertThat(COMPILER.problems(page, MANUAL.commonContext())).isEmpty();
     }
 }
