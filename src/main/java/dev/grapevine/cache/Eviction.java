@@ -4,6 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.BytesWriter;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -32,10 +33,7 @@ record Eviction(
      * @param after the number of the eviction that precedes the run, or 0 if there is none
      * @param last the number of the last eviction in the run
      */
-    record Range(long after, long last) {
-
-        private static final int LENGTH = 2 * Long.BYTES;
-    }
+    record Range(long after, long last) {}
 
     /**
      * Past evictions by their age in nanoseconds. Ages need no synchronized clocks: transit only makes them look more
@@ -57,18 +55,10 @@ record Eviction(
             return keys;
         }
 
-        private long length() {
-            return ages.keySet().stream()
-                            .mapToLong(key -> Integer.BYTES + key.length() + Long.BYTES)
-                            .sum()
-                    + Integer.BYTES
-                    + Long.BYTES;
-        }
-
-        private void write(ByteBuffer out) {
-            out.putInt(ages.size());
-            ages.forEach((key, age) -> writeKey(out, key).putLong(age));
-            out.putLong(otherAge);
+        private void write(BytesWriter out) {
+            out.writeInt(ages.size());
+            ages.forEach((key, age) -> out.writeSized(key).writeLong(age));
+            out.writeLong(otherAge);
         }
 
         private static History read(Bytes bytes, ByteBuffer in) {
@@ -78,10 +68,6 @@ record Eviction(
             }
             return new History(ages, in.getLong());
         }
-    }
-
-    private static ByteBuffer writeKey(ByteBuffer out, Bytes key) {
-        return out.putInt(key.length()).put(key.asByteBuffer());
     }
 
     /** Copies the key, since the eviction log would otherwise retain the whole frame. */
@@ -99,7 +85,6 @@ record Eviction(
     static final Codec<Eviction> CODEC = new Codec<>() {
 
         private static final int ALL = -1;
-        private static final int ORIGIN = 3 * Long.BYTES;
 
         @Override
         public String name() {
@@ -109,26 +94,16 @@ record Eviction(
         @Override
         public Bytes encode(Eviction eviction) {
             Collection<Bytes> keys = eviction.keys().named();
-            History history = eviction.history();
-            Range range = eviction.range();
-            long length =
-                    keys.stream().mapToLong(key -> Integer.BYTES + key.length()).sum()
-                            + 2 * Integer.BYTES
-                            + (long) ORIGIN * eviction.newcomers().size()
-                            + (history == null ? 0 : history.length())
-                            + Range.LENGTH;
-            ByteBuffer out = ByteBuffer.allocate(Math.toIntExact(length));
-            out.putInt(eviction.keys().isAll() ? ALL : keys.size());
-            keys.forEach(key -> writeKey(out, key));
-            out.putInt(eviction.newcomers().size());
-            eviction.newcomers().forEach(origin -> out.putLong(origin.id().high())
-                    .putLong(origin.id().low())
-                    .putLong(origin.epoch()));
-            if (history != null) {
-                history.write(out);
+            BytesWriter out = new BytesWriter().writeInt(eviction.keys().isAll() ? ALL : keys.size());
+            keys.forEach(out::writeSized);
+            out.writeInt(eviction.newcomers().size());
+            eviction.newcomers().forEach(out::writeFixedOrigin);
+            if (eviction.history != null) {
+                eviction.history.write(out);
             }
-            out.putLong(range.after()).putLong(range.last());
-            return Bytes.wrap(out.array());
+            return out.writeLong(eviction.range.after)
+                    .writeLong(eviction.range.last)
+                    .toBytes();
         }
 
         @Override

@@ -2,6 +2,7 @@ package dev.grapevine.crdt;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.internal.Varints;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
@@ -92,14 +93,9 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
 
     /** Reads an unsigned LEB128 number; returns {@link #FOR_EVER} if it is malformed or exceeds {@link #LONGEST}. */
     private static long read(Bytes bytes, int from) {
-        long number = 0;
-        for (int at = from; at < bytes.length() && at < from + MAX_NUMBER; at++) {
-            number |= (bytes.get(at) & 0x7fL) << (7 * (at - from));
-            if (bytes.get(at) >= 0) {
-                return number <= LONGEST ? number : FOR_EVER;
-            }
-        }
-        return FOR_EVER;
+        ByteBuffer in = bytes.read((array, offset, length) -> ByteBuffer.wrap(array, offset + from, length - from));
+        long number = Varints.read(in, MAX_NUMBER);
+        return number >= 0 && number <= LONGEST ? number : FOR_EVER;
     }
 
     /**
@@ -137,7 +133,7 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
 
     /**
      * Returns whether a value is a renewal: a copy of a map value that counts only while its key holds the original. It
-     * is marked by a redundant zero byte at the end of its TTL, so 0.2.0 reads it as an ordinary value.
+     * is marked by a redundant zero byte at the end of its TTL, which leaves the number unchanged.
      */
     public static boolean isRenewal(Bytes bytes) {
         int last = isMapValue(bytes) ? lastOfNumber(bytes, 2) : 0;
@@ -162,7 +158,7 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
 
     /**
      * Returns a renewal of a value or of its renewal, with the given TTL. A changed TTL has a second redundant byte, which
-     * limits it to 139 years. The {@link #revision} and the original's TTL follow, so 0.7.0 finds no original, and hides it.
+     * limits it to 139 years. The {@link #revision} and the original's TTL follow.
      */
     public static Bytes renewal(Bytes value, long timeToLive) {
         if (timeToLive == timeToLive(value)) {

@@ -2,8 +2,10 @@ package dev.grapevine.internal;
 
 import java.nio.ByteBuffer;
 
-/** Writes unsigned LEB128 numbers. Each format has its own reader, because their limits and errors differ. */
+/** Unsigned LEB128 numbers. Reading accepts redundant zeros at the end, to which a format may give a meaning. */
 public final class Varints {
+
+    public static final int MAX_BYTES = 10;
 
     private Varints() {}
 
@@ -18,9 +20,33 @@ public final class Varints {
         return at;
     }
 
-    /** Appends a number to a buffer from {@link ByteBuffer#allocate}. */
-    @SuppressWarnings("ByteBufferBackingArray") // such a buffer starts at the start of its array
-    public static void write(ByteBuffer target, long value) {
-        target.position(write(target.array(), target.position(), value));
+    /** Returns the offset after the number at an offset, or -1 if it does not end within {@code maxBytes}. */
+    public static int end(byte[] source, int offset, int maxBytes) {
+        for (int at = offset; at < offset + maxBytes; at++) {
+            if (source[at] >= 0) {
+                return at + 1;
+            }
+        }
+        return -1;
+    }
+
+    /** Returns the number from an offset to its {@link #end}. */
+    public static long read(byte[] source, int offset, int end) {
+        long value = 0;
+        for (int at = end - 1; at >= offset; at--) {
+            value = (value << 7) | (source[at] & 0x7f);
+        }
+        return value;
+    }
+
+    /** Consumes a number from a buffer that wraps an array. Returns -1 if it is truncated or too long. */
+    public static long read(ByteBuffer in, int maxBytes) {
+        int offset = in.arrayOffset() + in.position();
+        int end = end(in.array(), offset, Math.min(maxBytes, in.remaining()));
+        if (end < 0) {
+            return -1;
+        }
+        in.position(end - in.arrayOffset());
+        return read(in.array(), offset, end);
     }
 }

@@ -5,6 +5,7 @@ import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.PresenceIndex.Change;
 import dev.grapevine.protocol.calls.CallCore;
+import dev.grapevine.protocol.frame.BytesWriter;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
@@ -12,7 +13,6 @@ import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
 import dev.grapevine.protocol.topics.DisseminationCore;
 import dev.grapevine.protocol.topics.backpressure.RemoteSubscribers.Terms;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -35,26 +35,12 @@ final class MemberIndexes {
         this.stores = stores;
         this.calls = calls;
         this.topics = topics;
-        this.responders = new PresenceIndex<>(
-                "grapevine.responders",
-                self,
-                name -> encode(new byte[] {(byte) (name.isQueue() ? 1 : 0)}, name.name()));
-        this.subscribers = new PresenceIndex<>(
-                "grapevine.subscribers",
-                self,
-                terms -> encode(
-                        ByteBuffer.allocate(Long.BYTES)
-                                .putLong(terms.leaseMillis())
-                                .array(),
-                        terms.stream()));
-    }
-
-    private static Bytes encode(byte[] prefix, String name) {
-        Bytes text = Bytes.utf8(name);
-        return Bytes.wrap(ByteBuffer.allocate(prefix.length + text.length())
-                .put(prefix)
-                .put(text.asByteBuffer())
-                .array());
+        this.responders = new PresenceIndex<>("grapevine.responders", self, name -> new BytesWriter()
+                .writeBoolean(name.isQueue())
+                .endWith(Bytes.utf8(name.name())));
+        this.subscribers = new PresenceIndex<>("grapevine.subscribers", self, terms -> new BytesWriter()
+                .writeLong(terms.leaseMillis())
+                .endWith(Bytes.utf8(terms.stream())));
     }
 
     private static String nameAfter(int prefix, Bytes item) {

@@ -6,6 +6,7 @@ import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.BytesWriter;
 import dev.grapevine.protocol.step.Input;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -97,14 +98,8 @@ public final class PresenceIndex<T> {
     }
 
     private Input.Write write(T item, @Nullable Bytes value) {
-        Bytes encoded = encoder.apply(item);
-        ByteBuffer key = ByteBuffer.allocate(itemOffset + encoded.length())
-                .put(prefix.asByteBuffer())
-                .putLong(self.id().high())
-                .putLong(self.id().low())
-                .putLong(self.epoch())
-                .put(encoded.asByteBuffer());
-        return new Input.Write(store, Bytes.wrap(key.array()), value);
+        Bytes key = new BytesWriter().write(prefix).writeFixedOrigin(self).endWith(encoder.apply(item));
+        return new Input.Write(store, key, value);
     }
 
     private boolean hasItem(Bytes key) {

@@ -4,8 +4,6 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Affiliation;
 import dev.grapevine.protocol.frame.Affiliation.Listing;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -31,7 +29,7 @@ public final class AffiliationCodec {
         out.writeByte(LISTINGS.indexOf(affiliation.listing()));
         writeLongs(out, affiliation.seeds(), Affiliation.MAX_SEEDS, "seeds");
         out.writeVarint(affiliation.uptimeMillis(), "uptime");
-        return Bytes.wrap(ByteBufUtil.getBytes(Unpooled.wrappedBuffer(out.written())));
+        return out.toBytes();
     }
 
     /**

@@ -5,7 +5,6 @@ import dev.grapevine.protocol.step.DialFailure;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -42,16 +41,13 @@ public final class HelloCodec {
     /** Encodes a hello, followed by its extension. */
     public static ByteBuf encode(Hello hello, Bytes extension, ByteBufAllocator allocator) {
         WireWriter out = new WireWriter();
-        for (int shift = 24; shift >= 0; shift -= 8) {
-            out.writeByte(MAGIC >>> shift);
-        }
+        out.writeInt(MAGIC);
         out.writeVarint(hello.minVersion(), "oldest version");
         out.writeVarint(hello.version(), "newest version");
         out.writeText(hello.cluster(), Hello.MAX_CLUSTER_LENGTH, "cluster name");
         ValueWire.writeMember(out, hello.member());
-        ByteBuffer written = out.written();
-        int size = written.remaining() + extension.length();
-        return allocator.buffer(size, size).writeBytes(written).writeBytes(extension.asByteBuffer());
+        out.write(extension);
+        return out.toBuffer(allocator);
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.grapevine.wire;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.internal.Varints;
 import java.util.List;
 
 /**
@@ -50,20 +51,14 @@ final class PayloadSlices {
     }
 
     private int nextLength() {
-        int value = 0;
-        for (int i = 0; i < MAX_LENGTH_BYTES; i++) {
-            if (position == end) {
-                throw new MalformedFrameException("payload length is truncated");
-            }
-            int next = content[position++];
-            value |= (next & 0x7f) << (7 * i);
-            if (next > 0 || (next == 0 && i == 0)) {
-                return value;
-            }
-            if (next == 0) {
-                throw new MalformedFrameException("payload length is an overlong varint");
-            }
+        int start = position;
+        position = Varints.end(content, start, Math.min(end - start, MAX_LENGTH_BYTES));
+        if (position < 0) {
+            throw new MalformedFrameException(
+                    end - start < MAX_LENGTH_BYTES ? "payload length is truncated" : "payload length exceeds 28 bits");
+        } else if (position - start > 1 && content[position - 1] == 0) {
+            throw new MalformedFrameException("payload length is an overlong varint");
         }
-        throw new MalformedFrameException("payload length exceeds 28 bits");
+        return (int) Varints.read(content, start, position);
     }
 }

@@ -24,8 +24,7 @@ final class ValueWire {
     private ValueWire() {}
 
     static void writeOrigin(WireWriter out, Origin origin) {
-        out.writeLong(origin.id().high());
-        out.writeLong(origin.id().low());
+        out.writeId(origin.id());
         out.writeVarint(origin.epoch(), "epoch");
     }
 

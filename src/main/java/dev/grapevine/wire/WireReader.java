@@ -83,7 +83,10 @@ final class WireReader {
         return value;
     }
 
-    /** Reads an unsigned LEB128 number of 1 to 9 bytes in its shortest form: 0 to 2^63-1. */
+    /**
+     * Reads an unsigned LEB128 number of 1 to 9 bytes in its shortest form: 0 to 2^63-1. It takes one pass, since the two
+     * of {@code Varints} make frames about a fifth slower to decode.
+     */
     long readVarint(String field) {
         long value = 0;
         int at = position;

@@ -1,19 +1,16 @@
 package dev.grapevine.wire;
 
 import dev.grapevine.bytes.Bytes;
-import dev.grapevine.internal.Varints;
+import dev.grapevine.protocol.frame.BytesWriter;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the primitives of the wire format into a reusable array. Small writes thus avoid buffer checks, and the
  * outbound buffer is allocated once, with the exact size.
  */
-final class WireWriter {
+final class WireWriter extends BytesWriter {
 
     /** The maximum size of a wire frame, set by RSocket's 24-bit length prefix. */
     static final int MAX_WIRE_FRAME = (1 << 24) - 1;
@@ -24,46 +21,25 @@ final class WireWriter {
     /** The most by which a capacity request can exceed the bytes that are then written. */
     private static final int SLACK_BYTES = 16;
 
-    /** A scratch array above this size is not reused for the next wire frame. */
+    /** An array above this size is not reused for the next wire frame. */
     private static final int MAX_REUSED_BYTES = 256 << 10;
 
-    private byte[] scratch = new byte[8 << 10];
-    private int position;
+    WireWriter() {
+        super(8 << 10);
+    }
 
     /** Discards the written bytes. */
     void reset() {
         position = 0;
-        if (scratch.length > MAX_REUSED_BYTES) {
-            scratch = new byte[MAX_REUSED_BYTES];
+        if (array.length > MAX_REUSED_BYTES) {
+            array = new byte[MAX_REUSED_BYTES];
         }
     }
 
     /** Copies the written bytes into a new buffer. */
     ByteBuf toBuffer(ByteBufAllocator allocator) {
         checkLength(position);
-        return allocator.buffer(position, position).writeBytes(scratch, 0, position);
-    }
-
-    /** Returns a view of the written bytes. */
-    ByteBuffer written() {
-        checkLength(position);
-        return ByteBuffer.wrap(scratch, 0, position);
-    }
-
-    void writeByte(int value) {
-        ensure(1);
-        scratch[position++] = (byte) value;
-    }
-
-    void writeBoolean(boolean value) {
-        writeByte(value ? 1 : 0);
-    }
-
-    void writeLong(long value) {
-        ensure(Long.BYTES);
-        for (int shift = 56; shift >= 0; shift -= 8) {
-            scratch[position++] = (byte) (value >>> shift);
-        }
+        return allocator.buffer(position, position).writeBytes(array, 0, position);
     }
 
     /** Writes an unsigned LEB128 number of 1 to 9 bytes. */
@@ -71,12 +47,7 @@ final class WireWriter {
         if (value < 0) {
             throw new IllegalArgumentException(field + " must not be negative, but was " + value);
         }
-        ensure(9);
-        writeVarintUnchecked(value);
-    }
-
-    private void writeVarintUnchecked(long value) {
-        position = Varints.write(scratch, position, value);
+        writeVarint(value);
     }
 
     void writeCount(int count, int max, String field) {
@@ -87,24 +58,16 @@ final class WireWriter {
     }
 
     void writeBytes(Bytes bytes) {
-        int length = bytes.length();
-        ensure(5 + (long) length);
-        writeVarintUnchecked(length);
-        bytes.copyTo(scratch, position);
-        position += length;
+        writeVarint(bytes.length()).write(bytes);
     }
 
     /** Writes the length plus one, so that zero means absent, and then the bytes. */
     void writeOptional(@Nullable Bytes bytes) {
         if (bytes == null) {
             writeByte(0);
-            return;
+        } else {
+            writeVarint(bytes.length() + 1L).write(bytes);
         }
-        int length = bytes.length();
-        ensure(5 + (long) length);
-        writeVarintUnchecked(length + 1L);
-        bytes.copyTo(scratch, position);
-        position += length;
     }
 
     void writeText(String text, int maxChars, String field) {
@@ -112,11 +75,7 @@ final class WireWriter {
             throw new IllegalArgumentException(
                     field + " must have at most " + maxChars + " characters, but had " + text.length());
         }
-        byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
-        ensure(5 + (long) utf8.length);
-        writeVarintUnchecked(utf8.length);
-        System.arraycopy(utf8, 0, scratch, position, utf8.length);
-        position += utf8.length;
+        writeBytes(Bytes.utf8(text));
     }
 
     /**
@@ -139,20 +98,15 @@ final class WireWriter {
     /** Ends a block and fills in its length prefix. */
     void close(int start) {
         int length = position - start;
-        scratch[start - 3] = (byte) (length >>> 16);
-        scratch[start - 2] = (byte) (length >>> 8);
-        scratch[start - 1] = (byte) length;
+        array[start - 3] = (byte) (length >>> 16);
+        array[start - 2] = (byte) (length >>> 8);
+        array[start - 1] = (byte) length;
     }
 
-    private void ensure(long more) {
-        if (scratch.length - position < more) {
-            grow(position + more);
-        }
-    }
-
-    private void grow(long needed) {
+    @Override
+    protected void grow(long needed) {
         checkLength(needed - SLACK_BYTES);
-        scratch = Arrays.copyOf(scratch, (int) Math.max(needed, 2L * scratch.length));
+        super.grow(needed);
     }
 
     private static void checkLength(long bytes) {

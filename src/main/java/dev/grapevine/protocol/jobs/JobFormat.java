@@ -5,11 +5,11 @@ import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.header.Headers;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.BytesWriter;
 import dev.grapevine.protocol.step.Departures;
 import dev.grapevine.protocol.step.JobPolicy;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Objects;
 import java.util.regex.Pattern;
@@ -38,7 +38,6 @@ public final class JobFormat {
 
     private static final int ORIGIN_BYTES = 24;
     private static final int JOB_BYTES = 2 + ORIGIN_BYTES + 10 * Long.BYTES + 3 * Integer.BYTES;
-    private static final int STATE_BYTES = 3 + ORIGIN_BYTES + 3 * Long.BYTES + 3 * Integer.BYTES;
     private static final int DEPARTURES_BYTES = 1 + Long.BYTES;
 
     private static final Pattern PLACEHOLDER_ID = Pattern.compile("\0[0-9a-f]{32}");
@@ -47,13 +46,12 @@ public final class JobFormat {
 
     /** Returns the key of a job. */
     public static Bytes key(String queue, String id) {
-        byte[] name = queue.getBytes(StandardCharsets.UTF_8);
-        byte[] text = id.getBytes(StandardCharsets.UTF_8);
-        ByteBuffer key = ByteBuffer.allocate(3 + name.length + text.length).putShort((short) name.length);
-        return Bytes.wrap(key.put(name).put(text).put(JOB).array());
+        Bytes name = Bytes.utf8(queue);
+        BytesWriter key = new BytesWriter().writeShort(name.length()).write(name);
+        return key.write(Bytes.utf8(id)).writeByte(JOB).toBytes();
     }
 
-    /** Returns the key of the placeholder of an ordered job. Only its state is stored, which 0.4.0 ignores. */
+    /** Returns the key of the placeholder of an ordered job. Only its state is stored. */
     static Bytes placeholderKey(JobEntry job) {
         HexFormat hex = HexFormat.of();
         return key(
@@ -74,8 +72,8 @@ public final class JobFormat {
     }
 
     static Bytes releaseKey(Origin owner) {
-        ByteBuffer key = ByteBuffer.allocate(3 + ORIGIN_BYTES).putShort((short) 0);
-        return Bytes.wrap(put(key, owner).put(RELEASE).array());
+        BytesWriter key = new BytesWriter().writeShort(0).writeFixedOrigin(owner);
+        return key.writeByte(RELEASE).toBytes();
     }
 
     public static boolean isJob(Bytes key) {
@@ -128,21 +126,24 @@ public final class JobFormat {
     static Bytes encode(StoredJob stored) {
         NewJob job = stored.job();
         Long orderKey = job.orderKey();
-        ByteBuffer out = ByteBuffer.allocate(length(job)).put(VERSION).put((byte)
-                ((orderKey == null ? 0 : 1) | (job.isNamed() ? 2 : 0)));
-        put(out, stored.owner())
-                .putLong(stored.serial())
-                .putLong(stored.position())
-                .putLong(stored.enqueuedAt())
-                .putLong(job.delay())
-                .putLong(orderKey == null ? 0 : orderKey)
-                .putLong(job.bulk())
-                .putInt(job.policy().maxAttempts())
-                .putLong(NewJob.millis(job.policy().minBackoff()))
-                .putLong(NewJob.millis(job.policy().maxBackoff()))
-                .putLong(NewJob.millis(job.policy().timeout()))
-                .putLong(job.retention());
-        return Bytes.wrap(put(put(out, job.headers().toBytes()), job.payload()).array());
+        return new BytesWriter(length(job))
+                .writeByte(VERSION)
+                .writeByte((orderKey == null ? 0 : 1) | (job.isNamed() ? 2 : 0))
+                .writeFixedOrigin(stored.owner())
+                .writeLong(stored.serial())
+                .writeLong(stored.position())
+                .writeLong(stored.enqueuedAt())
+                .writeLong(job.delay())
+                .writeLong(orderKey == null ? 0 : orderKey)
+                .writeLong(job.bulk())
+                .writeInt(job.policy().maxAttempts())
+                .writeLong(NewJob.millis(job.policy().minBackoff()))
+                .writeLong(NewJob.millis(job.policy().maxBackoff()))
+                .writeLong(NewJob.millis(job.policy().timeout()))
+                .writeLong(job.retention())
+                .writeSized(job.headers().toBytes())
+                .writeSized(job.payload())
+                .toBytes();
     }
 
     /** Returns the job, or null if this version cannot read it. */
@@ -172,23 +173,22 @@ public final class JobFormat {
     }
 
     static Bytes encode(JobState state) {
-        Bytes error = Bytes.utf8(state.error());
         Departures departures = state.departures();
-        ByteBuffer out = ByteBuffer.allocate(
-                        STATE_BYTES + error.length() + (departures.count() == 0 ? 0 : DEPARTURES_BYTES))
-                .put(VERSION)
-                .put(state.phase().number);
-        put(out, state.owner())
-                .putLong(state.serial())
-                .putLong(state.position())
-                .putLong(state.time())
-                .putInt(state.attempts())
-                .putInt(state.failures())
-                .put((byte) state.crashes());
-        if (put(out, error).hasRemaining()) {
-            out.put((byte) departures.count()).putLong(departures.resumeAt());
+        BytesWriter out = new BytesWriter()
+                .writeByte(VERSION)
+                .writeByte(state.phase().number)
+                .writeFixedOrigin(state.owner())
+                .writeLong(state.serial())
+                .writeLong(state.position())
+                .writeLong(state.time())
+                .writeInt(state.attempts())
+                .writeInt(state.failures())
+                .writeByte(state.crashes())
+                .writeSized(Bytes.utf8(state.error()));
+        if (departures.count() != 0) {
+            out.writeByte(departures.count()).writeLong(departures.resumeAt());
         }
-        return Bytes.wrap(out.array());
+        return out.toBytes();
     }
 
     /** Returns the state, or null if this version cannot read it. */
@@ -217,22 +217,12 @@ public final class JobFormat {
         }
     }
 
-    private static ByteBuffer put(ByteBuffer out, Origin origin) {
-        return out.putLong(origin.id().high()).putLong(origin.id().low()).putLong(origin.epoch());
-    }
-
     private static long nanos(ByteBuffer in) {
         return NewJob.check(in.getLong()) * 1_000_000;
     }
 
     private static Origin origin(ByteBuffer in) {
         return new Origin(new MemberId(in.getLong(), in.getLong()), in.getLong());
-    }
-
-    private static ByteBuffer put(ByteBuffer out, Bytes field) {
-        int offset = out.arrayOffset() + out.putInt(field.length()).position();
-        field.copyTo(out.array(), offset);
-        return out.position(out.position() + field.length());
     }
 
     private static Bytes field(ByteBuffer in, Bytes value) {

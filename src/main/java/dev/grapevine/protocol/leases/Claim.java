@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.leases;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.protocol.frame.BytesWriter;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,13 +28,9 @@ public record Claim(State state, long token, long version, long ticket, long exp
 
     @SuppressWarnings("EnumOrdinal") // the order is part of the format
     public Bytes encode() {
-        ByteBuffer out = ByteBuffer.allocate(MIN_LENGTH + (timeout == expiry ? 0 : Long.BYTES))
-                .put((byte) state.ordinal())
-                .putLong(token)
-                .putLong(version)
-                .putLong(ticket)
-                .putLong(expiry);
-        return Bytes.wrap((out.hasRemaining() ? out.putLong(timeout) : out).array());
+        BytesWriter out = new BytesWriter().writeByte(state.ordinal());
+        out.writeLong(token).writeLong(version).writeLong(ticket).writeLong(expiry);
+        return (timeout == expiry ? out : out.writeLong(timeout)).toBytes();
     }
 
     /** Returns null if the bytes are not a claim. */

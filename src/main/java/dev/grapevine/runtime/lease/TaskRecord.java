@@ -3,6 +3,7 @@ package dev.grapevine.runtime.lease;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.lease.ScheduledRun;
+import dev.grapevine.protocol.frame.BytesWriter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -15,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param next the first planned time that has not been run under the writer's schedule, or the epoch if there is none
  * @param member empty if the task has never run; {@code planned} is then the time at which it was first scheduled
  * @param token the token of the lease under which the record was written
- * @param repeatsLeft how often a running task may still be started again. Omitted if zero and last; 0.4.0 ignores it
- * @param failures omitted with the error if the status implies it and there is no error. 0.6.0 drops both
- * @param end omitted if null and last. 0.6.0 ignores it, and drops it when it rewrites the record
+ * @param repeatsLeft how often a running task may still be started again. Omitted if zero and last
+ * @param failures omitted with the error if the status implies it and there is no error
+ * @param end omitted if null and last
  */
 record TaskRecord(
         Instant planned,
@@ -42,29 +43,24 @@ record TaskRecord(
 
         @Override
         public Bytes encode(TaskRecord run) {
-            byte[] member = run.member.getBytes(StandardCharsets.UTF_8);
-            byte[] error = run.lastError.getBytes(StandardCharsets.UTF_8);
-            boolean hasFailures = run.failures > impliedFailures(run.status) || error.length > 0;
-            int optional = hasFailures ? 18 + error.length : run.end != null ? 12 : run.repeatsLeft > 0 ? 4 : 0;
-            ByteBuffer out = ByteBuffer.allocate(5 * Long.BYTES + 1 + Short.BYTES + member.length + optional)
-                    .putLong(run.planned.toEpochMilli())
-                    .putLong(run.next.toEpochMilli())
-                    .putLong(run.started.toEpochMilli())
-                    .putShort((short) member.length)
-                    .put(member)
-                    .put((byte) run.status.ordinal())
-                    .putLong(run.skipped)
-                    .putLong(run.token);
-            if (out.hasRemaining()) {
-                out.putInt(run.repeatsLeft);
-            }
-            if (out.hasRemaining()) {
-                out.putLong(run.end == null ? 0 : run.end.toEpochMilli());
+            Bytes member = Bytes.utf8(run.member);
+            Bytes error = Bytes.utf8(run.lastError);
+            boolean hasFailures = run.failures > impliedFailures(run.status) || error.length() > 0;
+            BytesWriter out = new BytesWriter()
+                    .writeLong(run.planned.toEpochMilli())
+                    .writeLong(run.next.toEpochMilli())
+                    .writeLong(run.started.toEpochMilli());
+            out.writeShort(member.length()).write(member);
+            out.writeByte(run.status.ordinal()).writeLong(run.skipped).writeLong(run.token);
+            if (hasFailures || run.end != null) {
+                out.writeInt(run.repeatsLeft).writeLong(run.end == null ? 0 : run.end.toEpochMilli());
+            } else if (run.repeatsLeft > 0) {
+                out.writeInt(run.repeatsLeft);
             }
             if (hasFailures) {
-                out.putInt(run.failures).putShort((short) error.length).put(error);
+                out.writeInt(run.failures).writeShort(error.length()).write(error);
             }
-            return Bytes.wrap(out.array());
+            return out.toBytes();
         }
 
         @Override

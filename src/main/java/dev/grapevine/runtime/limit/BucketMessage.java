@@ -3,6 +3,7 @@ package dev.grapevine.runtime.limit;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.membership.MemberId;
+import dev.grapevine.protocol.frame.BytesWriter;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,25 +94,21 @@ record BucketMessage(Kind kind, List<MemberId> excluded, List<Item> items, long 
 
         @Override
         public Bytes encode(BucketMessage message) {
-            int size = HEADER_BYTES + 16 * message.excluded.size();
+            BytesWriter out = new BytesWriter().writeByte(message.kind.type);
+            out.writeInt(message.excluded.size()).writeInt(message.items.size());
+            message.excluded.forEach(out::writeId);
             for (Item item : message.items) {
-                size += item.size();
+                out.writeLong(item.key.high).writeLong(item.key.low);
+                out.writeLong(item.nanosToLive).writeBoolean(item.wasRefused).writeSized(item.data);
             }
-            ByteBuffer out = ByteBuffer.allocate(size);
-            out.put(message.kind.type).putInt(message.excluded.size()).putInt(message.items.size());
-            message.excluded.forEach(id -> out.putLong(id.high()).putLong(id.low()));
-            for (Item item : message.items) {
-                out.putLong(item.key.high).putLong(item.key.low);
-                out.putLong(item.nanosToLive).put((byte) (item.wasRefused ? 1 : 0));
-                out.putInt(item.data.length()).put(item.data.asByteBuffer());
-            }
-            out.put(VERSION).putLong(message.view).put((byte) (message.isComplete ? 1 : 0));
+            out.writeByte(VERSION).writeLong(message.view).writeBoolean(message.isComplete);
             if (message.kind == Kind.COPY) {
-                message.items.forEach(item ->
-                        out.putLong(item.resetNanos).putLong(item.generation).putLong(item.stamp));
+                message.items.forEach(item -> out.writeLong(item.resetNanos)
+                        .writeLong(item.generation)
+                        .writeLong(item.stamp));
             }
-            out.put((byte) 1); // without it, members of protocol version 8 reserve permits beyond their horizon
-            return Bytes.wrap(out.array(), 0, out.position());
+            // Without this byte, members of protocol version 8 reserve permits beyond their horizon.
+            return out.writeByte(1).toBytes();
         }
 
         @Override

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.link;
 
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.Address;
 import dev.grapevine.protocol.frame.ProtocolVersion;
 import dev.grapevine.protocol.step.DialFailure;
@@ -74,11 +75,7 @@ public final class RefusalLog {
         if ((last != null && now - last < REPEAT_INTERVAL) || !mayWarn()) {
             return;
         }
-        warnedAt.remove(key);
-        if (warnedAt.size() >= MAX_ADDRESSES) {
-            warnedAt.remove(warnedAt.keySet().iterator().next());
-        }
-        warnedAt.put(key, now);
+        BoundedMaps.putLast(warnedAt, key, now, MAX_ADDRESSES);
         warn.accept(line);
     }
 

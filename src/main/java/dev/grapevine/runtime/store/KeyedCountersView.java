@@ -6,6 +6,7 @@ import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.BytesWriter;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.replicated.Conflicts;
 import dev.grapevine.replicated.KeyedCounters;
@@ -51,11 +52,11 @@ public final class KeyedCountersView<K> extends TypedView implements KeyedCounte
 
         @Override
         public Bytes encode(Part part) {
-            return Bytes.wrap(ByteBuffer.allocate(3 * Long.BYTES)
-                    .putLong(part.end)
-                    .putLong(part.additions)
-                    .putLong(part.total)
-                    .array());
+            BytesWriter out = new BytesWriter(3 * Long.BYTES);
+            return out.writeLong(part.end)
+                    .writeLong(part.additions)
+                    .writeLong(part.total)
+                    .toBytes();
         }
 
         @Override
@@ -188,23 +189,15 @@ public final class KeyedCountersView<K> extends TypedView implements KeyedCounte
 
     private Bytes prefix(K key) {
         Bytes encoded = ValueEncoder.encode(keys, key, "counters", name());
-        return Bytes.wrap(ByteBuffer.allocate(Integer.BYTES + encoded.length())
-                .putInt(encoded.length())
-                .put(encoded.asByteBuffer())
-                .array());
+        return new BytesWriter(Integer.BYTES).writeInt(encoded.length()).endWith(encoded);
     }
 
     private Input.Write write(Bytes prefix, long writer, boolean isFloor, Part part, long now) {
-        ByteBuffer key = ByteBuffer.allocate(prefix.length() + SUFFIX_BYTES)
-                .put(prefix.asByteBuffer())
-                .putLong(writer)
-                .put((byte) (isFloor ? 1 : 0));
+        BytesWriter key = new BytesWriter().write(prefix).writeLong(writer).writeBoolean(isFloor);
         // A floor outlives its part, or a member whose clock is behind would see the reset undone.
         long timeToLive = Math.min(TypedValue.LONGEST, part.end - now + (isFloor ? windowMillis : 0));
         return map.writer()
-                .write(
-                        Bytes.wrap(key.array()),
-                        new TypedCodec<>(StoreType.KEYED_COUNTERS, timeToLive, CODEC).encode(part));
+                .write(key.toBytes(), new TypedCodec<>(StoreType.KEYED_COUNTERS, timeToLive, CODEC).encode(part));
     }
 
     private Counter read(SortedTree<Siblings> entries, Bytes prefix, long now) {

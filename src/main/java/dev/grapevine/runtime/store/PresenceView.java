@@ -5,6 +5,7 @@ import dev.grapevine.codec.Codec;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.MemberId;
+import dev.grapevine.protocol.frame.BytesWriter;
 import dev.grapevine.replicated.Presence;
 import dev.grapevine.replicated.PresenceChange;
 import dev.grapevine.replicated.Present;
@@ -44,10 +45,7 @@ public final class PresenceView<K, V> extends TypedView implements Presence<K, V
 
         @Override
         public Bytes encode(MemberKey<K> memberKey) {
-            Bytes key = keys.encode(memberKey.key);
-            ByteBuffer out = ByteBuffer.allocate(ID_BYTES + key.length());
-            out.putLong(memberKey.member.high()).putLong(memberKey.member.low()).put(key.asByteBuffer());
-            return Bytes.wrap(out.array());
+            return new BytesWriter(ID_BYTES).writeId(memberKey.member).endWith(keys.encode(memberKey.key));
         }
 
         @Override

@@ -3,8 +3,8 @@ package dev.grapevine.spring.hibernate;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.protocol.frame.BytesWriter;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -28,15 +28,13 @@ record LeaseMessage(long lease, SlotTable.Locks locks, List<Integer> roles, Stri
 
         @Override
         public Bytes encode(LeaseMessage message) {
-            byte[] mark = message.mark.getBytes(StandardCharsets.UTF_8);
-            int integers = 3 + message.locks.slots().size() + message.roles.size();
-            ByteBuffer out = ByteBuffer.allocate(1 + 2 * Long.BYTES + integers * Integer.BYTES + mark.length);
-            out.put(VERSION).putLong(message.lease).putLong(message.locks.number());
+            BytesWriter out = new BytesWriter().writeByte(VERSION);
+            out.writeLong(message.lease).writeLong(message.locks.number());
             for (List<Integer> list : List.of(message.locks.slots(), message.roles)) {
-                out.putInt(list.size());
-                list.forEach(out::putInt);
+                out.writeInt(list.size());
+                list.forEach(out::writeInt);
             }
-            return Bytes.wrap(out.putInt(mark.length).put(mark).array());
+            return out.writeSized(Bytes.utf8(message.mark)).toBytes();
         }
 
         @Override

@@ -2,15 +2,11 @@ package dev.grapevine.spring.session;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.protocol.frame.BytesWriter;
 import dev.grapevine.spring.session.StoredSession.Field;
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -29,35 +25,25 @@ final class SessionFormat implements Codec<SessionFamily> {
 
     @Override
     public Bytes encode(SessionFamily family) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream((int) family.weight());
-        try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeByte(VERSION);
-            out.writeInt(family.logouts());
-            out.writeInt(family.generation());
-            out.writeLong(family.deletedUntil());
-            out.writeByte(family.sessions().size());
-            for (StoredSession session : family.sessions()) {
-                write(out, Bytes.utf8(session.id()));
-                out.writeLong(session.created());
-                out.writeLong(session.accessed());
-                out.writeInt(session.fields().size());
-                for (Map.Entry<String, Field> field : session.fields().entrySet()) {
-                    write(out, Bytes.utf8(field.getKey()));
-                    out.writeLong(field.getValue().timestamp());
-                    write(out, field.getValue().value());
+        BytesWriter out = new BytesWriter((int) family.weight()).writeByte(VERSION);
+        out.writeInt(family.logouts()).writeInt(family.generation()).writeLong(family.deletedUntil());
+        out.writeByte(family.sessions().size());
+        for (StoredSession session : family.sessions()) {
+            out.writeSized(Bytes.utf8(session.id()))
+                    .writeLong(session.created())
+                    .writeLong(session.accessed());
+            out.writeInt(session.fields().size());
+            session.fields().forEach((name, field) -> {
+                out.writeSized(Bytes.utf8(name)).writeLong(field.timestamp());
+                Bytes value = field.value();
+                if (value == null) {
+                    out.writeInt(ABSENT);
+                } else {
+                    out.writeSized(value);
                 }
-            }
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
+            });
         }
-        return Bytes.wrap(bytes.toByteArray());
-    }
-
-    private static void write(DataOutputStream out, @Nullable Bytes value) throws IOException {
-        out.writeInt(value == null ? ABSENT : value.length());
-        if (value != null) {
-            out.write(value.toArray());
-        }
+        return out.toBytes();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.grapevine.spring.stomp;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.protocol.frame.BytesWriter;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,10 +53,9 @@ final class StompCodec {
     }
 
     static Bytes join(List<Bytes> fields) {
-        int size = fields.stream().mapToInt(field -> 4 + field.length()).sum();
-        ByteBuffer out = ByteBuffer.allocate(1 + size).put(VERSION);
-        fields.forEach(field -> out.putInt(field.length()).put(field.asByteBuffer()));
-        return Bytes.wrap(out.array());
+        BytesWriter out = new BytesWriter().writeByte(VERSION);
+        fields.forEach(out::writeSized);
+        return out.toBytes();
     }
 
     static List<Bytes> split(Bytes bytes, int required) {

@@ -4,12 +4,12 @@ import static dev.grapevine.internal.Hashes.mix64;
 
 import dev.grapevine.internal.Varints;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.BytesWriter;
 import dev.grapevine.topic.Priority;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -38,7 +38,6 @@ final class Cursor {
     private static final int CRITICAL = 1;
     private static final int DEPARTED = 2;
     private static final int LOST = 4;
-    private static final int MAX_STREAM_BYTES = 27;
 
     /** The position in one stream. Times are in milliseconds, and 0 means never. */
     static final class Position {
@@ -82,26 +81,26 @@ final class Cursor {
     }
 
     String encode(byte[] scope) {
-        ByteBuffer out = ByteBuffer.allocate(16 + 3 * witnessed.size() + positions.size() * MAX_STREAM_BYTES);
-        Varints.write(out, time);
-        out.put((byte) witnessed.size());
-        witnessed.forEach(member -> out.put((byte) (member >>> 16)).putShort(member.shortValue()));
+        BytesWriter out = new BytesWriter().writeVarint(time).writeByte(witnessed.size());
+        witnessed.forEach(member -> out.writeByte(member >>> 16).writeShort(member));
         positions.forEach((key, position) -> {
             int flags = (position.departedAt != 0 ? DEPARTED : 0) | (position.lostAt != 0 ? LOST : 0);
             if (flags != 0 || position.sequence > 0) {
-                out.putShort((short) (key >>> 33)).putInt((int) (key >>> 1)).put((byte) (flags | (key & CRITICAL)));
-                Varints.write(out, position.sequence);
+                out.writeShort((int) (key >>> 33)).writeInt((int) (key >>> 1));
+                out.writeByte(flags | (int) (key & CRITICAL)).writeVarint(position.sequence);
                 if (position.departedAt != 0) {
-                    Varints.write(out, Math.max(0, time - position.departedAt + 999) / 1000);
+                    out.writeVarint(Math.max(0, time - position.departedAt + 999) / 1000);
                 }
             }
         });
         if (owesReset) {
-            out.put((byte) 1);
+            out.writeByte(1);
         }
-        out.putInt(checksum(scope, out.array(), out.position()));
-        String text =
-                Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(out.array(), out.position()));
+        byte[] body = out.toBytes().toArray();
+        out.writeInt(checksum(scope, body, body.length));
+        String text = Base64.getUrlEncoder()
+                .withoutPadding()
+                .encodeToString(out.toBytes().toArray());
         return text.length() <= MAX_LENGTH ? text : UNREADABLE;
     }
 
@@ -148,14 +147,10 @@ final class Cursor {
 
     /** Reads at most 49 bits, so that arithmetic on the result cannot overflow. */
     private static long getNumber(ByteBuffer in) {
-        long number = 0;
-        for (int shift = 0; shift < 49; shift += 7) {
-            byte next = in.get();
-            number |= (next & 0x7fL) << shift;
-            if (next >= 0) {
-                return number;
-            }
+        long number = Varints.read(in, 7);
+        if (number < 0) {
+            throw new IllegalArgumentException("number truncated or too long");
         }
-        throw new IllegalArgumentException("number too long");
+        return number;
     }
 }

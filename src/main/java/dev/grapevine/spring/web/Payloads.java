@@ -3,8 +3,8 @@ package dev.grapevine.spring.web;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.header.Headers;
+import dev.grapevine.protocol.frame.BytesWriter;
 import dev.grapevine.topic.Envelope;
-import java.nio.ByteBuffer;
 import java.util.Objects;
 
 /**
@@ -17,12 +17,7 @@ final class Payloads {
 
     static Bytes pack(Envelope<Bytes> message) {
         Bytes headers = message.headers().toBytes();
-        return Bytes.wrap(ByteBuffer.allocate(
-                        Short.BYTES + headers.length() + message.value().length())
-                .putShort((short) headers.length())
-                .put(headers.asByteBuffer())
-                .put(message.value().asByteBuffer())
-                .array());
+        return new BytesWriter().writeShort(headers.length()).write(headers).endWith(message.value());
     }
 
     @SuppressWarnings("unchecked") // an envelope is replaced by one of the same type

@@ -9,6 +9,7 @@ import dev.grapevine.crdt.DotRange;
 import dev.grapevine.crdt.PrunedOrigins;
 import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
+import dev.grapevine.internal.Varints;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Operation;
@@ -148,15 +149,10 @@ final class RecordReader {
     }
 
     private long readVarint() {
-        long value = 0;
-        for (int shift = 0; ; shift += 7) {
-            require(position < limit && shift < Long.SIZE);
-            byte next = block[position++];
-            value |= (next & 0x7fL) << shift;
-            if (next >= 0) {
-                return value;
-            }
-        }
+        int start = position;
+        position = Varints.end(block, start, Math.min(limit - start, Varints.MAX_BYTES));
+        require(position >= 0);
+        return Varints.read(block, start, position);
     }
 
     private static void require(boolean isWellFormed) {

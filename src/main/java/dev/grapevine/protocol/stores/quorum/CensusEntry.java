@@ -3,6 +3,7 @@ package dev.grapevine.protocol.stores.quorum;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.BytesWriter;
 import dev.grapevine.protocol.step.DirectoryId;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -109,11 +110,11 @@ record CensusEntry(
     }
 
     Bytes key() {
-        return Bytes.wrap(put(ByteBuffer.allocate(KEY_BYTES), member).array());
+        return new BytesWriter(KEY_BYTES).writeFixedOrigin(member).toBytes();
     }
 
     Bytes noteKey() {
-        return Bytes.wrap(put(ByteBuffer.allocate(KEY_BYTES + 1), member).array());
+        return new BytesWriter().writeFixedOrigin(member).writeByte(0).toBytes();
     }
 
     static boolean isNote(Bytes key) {
@@ -136,16 +137,16 @@ record CensusEntry(
     }
 
     Bytes value() {
-        ByteBuffer out = ByteBuffer.allocate(VALUE_BYTES + (retirement == 0 ? 0 : Long.BYTES))
-                .put((byte) VERSION)
-                .put((byte) STATUS_CODES.indexOf(status))
-                .put((byte) ((isVoter ? 1 : 0) | (replacement == null ? 0 : 2)))
-                .putLong(storage.directory())
-                .putLong(storage.history())
-                .putLong(absentSince)
-                .putInt(absentMinutes);
-        put(out, replacement == null ? NOBODY : replacement);
-        return Bytes.wrap((retirement == 0 ? out : out.putLong(retirement)).array());
+        BytesWriter out = new BytesWriter()
+                .writeByte(VERSION)
+                .writeByte(STATUS_CODES.indexOf(status))
+                .writeByte((isVoter ? 1 : 0) | (replacement == null ? 0 : 2))
+                .writeLong(storage.directory())
+                .writeLong(storage.history())
+                .writeLong(absentSince)
+                .writeInt(absentMinutes)
+                .writeFixedOrigin(replacement == null ? NOBODY : replacement);
+        return (retirement == 0 ? out : out.writeLong(retirement)).toBytes();
     }
 
     /** Returns null for an entry of another version, which is ignored. */
@@ -171,10 +172,6 @@ record CensusEntry(
                 value.length() < VALUE_BYTES + Long.BYTES
                         ? 0
                         : value.asByteBuffer().slice().getLong(VALUE_BYTES));
-    }
-
-    private static ByteBuffer put(ByteBuffer out, Origin origin) {
-        return out.putLong(origin.id().high()).putLong(origin.id().low()).putLong(origin.epoch());
     }
 
     private static Origin origin(ByteBuffer in) {

@@ -4,6 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.BytesWriter;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Map;
@@ -56,11 +57,7 @@ public record Horizon(HybridTimestamp upTo, boolean isClosed, Map<Long, Long> ex
     }
 
     public static Bytes key(Origin writer) {
-        return Bytes.wrap(ByteBuffer.allocate(KEY_BYTES)
-                .putLong(writer.id().high())
-                .putLong(writer.id().low())
-                .putLong(writer.epoch())
-                .array());
+        return new BytesWriter(KEY_BYTES).writeFixedOrigin(writer).toBytes();
     }
 
     /** Decodes a key; returns null if it is malformed. */
@@ -74,13 +71,10 @@ public record Horizon(HybridTimestamp upTo, boolean isClosed, Map<Long, Long> ex
     }
 
     public Bytes toBytes() {
-        ByteBuffer out = ByteBuffer.allocate(size())
-                .put(VERSION)
-                .put((byte) (isClosed ? 1 : 0))
-                .putLong(upTo.millis())
-                .putInt(upTo.counter());
-        except.forEach((store, counter) -> out.putLong(store).putLong(counter));
-        return Bytes.wrap(out.array());
+        BytesWriter out = new BytesWriter(size()).writeByte(VERSION).writeBoolean(isClosed);
+        out.writeLong(upTo.millis()).writeInt(upTo.counter());
+        except.forEach((store, counter) -> out.writeLong(store).writeLong(counter));
+        return out.toBytes();
     }
 
     /** Decodes a value; returns null if it is malformed or has another version. */

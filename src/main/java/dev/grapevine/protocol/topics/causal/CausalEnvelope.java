@@ -5,6 +5,7 @@ import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.internal.Varints;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.BytesWriter;
 import dev.grapevine.protocol.topics.stream.Limits;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -18,8 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class CausalEnvelope {
 
+    private static final int NUMBER_BYTES = 9;
+
     /** The maximum encoded size of one cause. */
-    private static final int ENTRY_BYTES = 16 + 9 + 9;
+    private static final int ENTRY_BYTES = 16 + 2 * NUMBER_BYTES;
 
     private static final int COUNT_BYTES = 2;
 
@@ -47,23 +50,19 @@ final class CausalEnvelope {
     record Opened(List<Cause> causes, Bytes payload) {}
 
     static Bytes seal(List<Cause> causes, Bytes payload) {
-        ByteBuffer head = ByteBuffer.allocate(COUNT_BYTES + causes.size() * ENTRY_BYTES);
-        Varints.write(head, causes.size());
+        BytesWriter head = new BytesWriter().writeVarint(causes.size());
         for (Cause cause : causes) {
-            head.putLong(cause.origin().id().high()).putLong(cause.origin().id().low());
-            Varints.write(head, cause.origin().epoch());
-            Varints.write(head, cause.sequence());
+            head.writeId(cause.origin().id())
+                    .writeVarint(cause.origin().epoch())
+                    .writeVarint(cause.sequence());
         }
-        byte[] sealed = new byte[head.position() + payload.length()];
-        head.flip().get(sealed, 0, head.limit());
-        payload.copyTo(sealed, head.limit());
-        return HeaderedBytes.of(Bytes.wrap(sealed), HeaderedBytes.headersOf(payload));
+        return HeaderedBytes.of(head.endWith(payload), HeaderedBytes.headersOf(payload));
     }
 
     /** Decodes the result of {@link #seal}, or returns null if the bytes are malformed. */
     static @Nullable Opened open(Bytes sealed) {
-        ByteBuffer buffer = sealed.asByteBuffer();
-        long count = number(buffer);
+        ByteBuffer buffer = sealed.read(ByteBuffer::wrap);
+        long count = Varints.read(buffer, NUMBER_BYTES);
         if (count < 0 || count > Limits.CAUSES || count * (16 + 2) > buffer.remaining()) {
             return null;
         }
@@ -73,28 +72,15 @@ final class CausalEnvelope {
                 return null;
             }
             MemberId id = new MemberId(buffer.getLong(), buffer.getLong());
-            long epoch = number(buffer);
-            long sequence = number(buffer);
+            long epoch = Varints.read(buffer, NUMBER_BYTES);
+            long sequence = Varints.read(buffer, NUMBER_BYTES);
             if (epoch < 0 || sequence < 1 || sequence > Limits.MAX_SEQUENCE) {
                 return null;
             }
             causes.add(new Cause(new Origin(id, epoch), sequence));
         }
-        int head = buffer.position();
-        Bytes payload = sealed.read((array, offset, length) -> Bytes.wrap(array, offset + head, length - head));
+        Bytes payload =
+                sealed.read((array, offset, length) -> Bytes.wrap(array, buffer.position(), buffer.remaining()));
         return new Opened(causes, HeaderedBytes.of(payload, HeaderedBytes.headersOf(sealed)));
-    }
-
-    /** Reads a varint, or returns -1 if it is malformed. */
-    private static long number(ByteBuffer buffer) {
-        long number = 0;
-        for (int shift = 0; shift < 63 && buffer.hasRemaining(); shift += 7) {
-            byte next = buffer.get();
-            number |= (next & 0x7fL) << shift;
-            if (next >= 0) {
-                return number;
-            }
-        }
-        return -1;
     }
 }
