@@ -44,7 +44,6 @@ import dev.grapevine.runtime.node.BackupWriter;
 import dev.grapevine.runtime.node.BucketNodeAdapter;
 import dev.grapevine.runtime.node.DataTypeFactory;
 import dev.grapevine.runtime.node.HandleRegistry;
-import dev.grapevine.runtime.node.LeaseNodeAdapter;
 import dev.grapevine.runtime.node.LocalMember;
 import dev.grapevine.runtime.node.NodeBinder;
 import dev.grapevine.runtime.node.NodeComponents;
@@ -109,7 +108,7 @@ final class DefaultGrapevine implements Grapevine {
         this.backups = new BackupWriter(node);
         this.dataTypes = new DataTypeFactory(node);
         this.dropper = new StoreDropper(views.stores(), node.ingress());
-        this.leases = new LeaseRuntime(new LeaseNodeAdapter(node, dataTypes, this::announced));
+        this.leases = new LeaseRuntime(node.leaseNode(dataTypes, Mono.defer(this::announced)));
         this.atomicMaps = new AtomicMapRegistry(node, dataTypes, leases);
         this.joiner = new NodeJoiner(node);
         this.buckets = new BucketRuntime(

@@ -14,7 +14,8 @@ public class AtomicCall {
         Operation READ = (current, wallMillis) -> null;
 
         /** Returns the new value, or null to write nothing. */
-        @Nullable AtomicValue apply(AtomicValue current, long wallMillis);
+        @Nullable
+        AtomicValue apply(AtomicValue current, long wallMillis);
     }
 
     /** The value that a call found, and what its operation returned or threw. */
@@ -48,5 +49,10 @@ public class AtomicCall {
         this.key = key;
         this.operation = operation;
         this.mayBlock = mayBlock;
+    }
+
+    /** Returns whether the call may have taken effect. */
+    public boolean isProposed() {
+        return isProposed;
     }
 }

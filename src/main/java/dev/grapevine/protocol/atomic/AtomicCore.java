@@ -121,12 +121,6 @@ public final class AtomicCore {
         exchanging.clear();
     }
 
-    /** Fails all calls, and returns the last effects. */
-    public List<AtomicEffect> stop() {
-        List.copyOf(calls).forEach(call -> fail(call, Reason.STOPPED));
-        return takeEffects();
-    }
-
     /** Advances the rounds on the current version of the store, and returns the effects since the last step. */
     public List<AtomicEffect> step(SortedTree<Siblings> store, Time now) {
         while (!calls.isEmpty() && untilTimeout(now) <= 0) {
@@ -153,17 +147,13 @@ public final class AtomicCore {
                 effects.add(new AtomicEffect.Exchange());
             }
         }
-        return takeEffects();
+        List<AtomicEffect> taken = effects;
+        effects = new ArrayList<>();
+        return taken;
     }
 
     private boolean hasWork() {
         return !ready.isEmpty() || !fresh.isEmpty();
-    }
-
-    private List<AtomicEffect> takeEffects() {
-        List<AtomicEffect> taken = effects;
-        effects = new ArrayList<>();
-        return taken;
     }
 
     private long untilTimeout(Time now) {

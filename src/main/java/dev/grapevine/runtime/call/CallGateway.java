@@ -117,17 +117,12 @@ final class CallGateway {
         }
     }
 
-    /** Runs an action on the event loop, and applies its commands without another task. */
-    void drainAfter(Runnable action) {
+    /** Holds commands back for the caller's own {@link #drain}, which saves a task. Runs on the event loop. */
+    void hold() {
         isDrainScheduled.set(true);
-        try {
-            action.run();
-        } finally {
-            drain();
-        }
     }
 
-    private void drain() {
+    void drain() {
         isDrainScheduled.set(false);
         if (isClosed) {
             failQueued();

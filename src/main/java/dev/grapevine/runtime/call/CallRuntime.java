@@ -2,7 +2,6 @@ package dev.grapevine.runtime.call;
 
 import dev.grapevine.codec.Codec;
 import dev.grapevine.internal.LogSanitizer;
-import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.protocol.frame.CallName;
@@ -15,7 +14,6 @@ import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.RequestService;
-import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.InFlightCalls;
@@ -178,9 +176,10 @@ public final class CallRuntime {
     }
 
     /** Returns the pipeline of the enqueued jobs, which runs until the node stops. Subscribe on the event loop. */
-    public Mono<Void> runJobs(Origin self, JobStore store, Scheduler eventLoop, Environment environment) {
-        JobReporter reporter = new JobReporter(context, queues, environment.wallMillis());
-        JobLoop loop = new JobLoop(self, store, eventLoop, environment, context, usage, reporter);
+    public Mono<Void> runJobs(JobStore store) {
+        JobReporter reporter =
+                new JobReporter(context, queues, store.node.environment().wallMillis());
+        JobLoop loop = new JobLoop(store, context, usage, reporter);
         gateway.onEmit(loop::observe);
         jobs = loop;
         return loop.run();

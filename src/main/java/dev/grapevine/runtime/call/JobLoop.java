@@ -18,16 +18,13 @@ import dev.grapevine.protocol.step.Time;
 import dev.grapevine.request.CallOutcome;
 import dev.grapevine.request.RemoteFailureException;
 import dev.grapevine.runtime.Environment;
+import dev.grapevine.runtime.store.CoreHost;
 import dev.grapevine.runtime.support.StoppedErrors;
-import dev.grapevine.runtime.support.TurnScheduler;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -37,15 +34,13 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 import reactor.core.publisher.Sinks;
-import reactor.core.scheduler.Scheduler;
 
 /**
- * Runs a bound node's {@link JobCore} in turns on the event loop, between the steps of the node's own core. A node
- * without enqueued jobs takes no turns. Confined to the event loop, except for the methods that return a {@code Mono}.
+ * Connects a bound node's {@link JobCore} to its host, and applies its effects. A node without enqueued jobs takes no
+ * turns. Confined to the event loop, except for the methods that return a {@code Mono}.
  */
-public final class JobLoop {
+public final class JobLoop implements CoreHost.Core {
 
-    private static final int COMMANDS_PER_TURN = 2_048;
     private static final int MAX_BULKS = 64;
 
     /** How often a member with running jobs publishes their number. */
@@ -54,23 +49,8 @@ public final class JobLoop {
     /** Jobs are written while no more than this waits for its second copy, so that they do not overflow the links. */
     private static final long MAX_UNCOPIED_BYTES = 8 << 20;
 
-    /**
-     * A caller's use of the core.
-     *
-     * @param bytes the size of the job that it adds, or 0
-     * @param barrier what a result other than null waits for
-     */
-    private record Command<R>(
-            String queue,
-            long bytes,
-            Function<JobCore, @Nullable R> action,
-            @Nullable Barrier barrier,
-            MonoSink<R> sink) {}
-
     final JobStore store;
-    final Scheduler eventLoop;
 
-    private final Origin self;
     private final CallGateway gateway;
     private final Environment environment;
     private final JobUsage usage;
@@ -81,15 +61,9 @@ public final class JobLoop {
     private final Barrier quorums = new Barrier();
     private boolean wasQuorumPartial;
     private final Sinks.Empty<Void> termination = Sinks.empty();
-    private final TurnScheduler turns;
+    private final CoreHost host;
     private final AtomicLong lastId = new AtomicLong();
     private final AtomicLong lastBulk = new AtomicLong();
-
-    /** Bounded by the capacity of the queues, and by the calls that applications have in flight. */
-    private final Queue<Command<?>> commands = new ConcurrentLinkedQueue<>();
-
-    /** The results that arrived within steps. */
-    private final Queue<Runnable> events = new ArrayDeque<>();
 
     /** The deadlines of the local executions of enqueued jobs. */
     private final Map<Long, Long> executions = new HashMap<>();
@@ -97,32 +71,26 @@ public final class JobLoop {
     /** The results of those that were aborted: such a handler may complete without having done its work. */
     private final Map<Long, CallMessage.Status> aborted = new HashMap<>();
 
+    /** End the reservations of this turn's commands, once their jobs are counted as stored. */
+    private final List<Runnable> reservations = new ArrayList<>();
+
     private List<Input.Write> writes = new ArrayList<>();
     private long uncopiedBytes;
-    private boolean isWriting;
+    private long untilTurn;
+    private boolean isReady;
     private volatile boolean isActive;
     private volatile boolean isFinishDue;
     private boolean isSampling;
-    private volatile boolean isClosed;
 
-    JobLoop(
-            Origin self,
-            JobStore store,
-            Scheduler eventLoop,
-            Environment environment,
-            CallContext context,
-            JobUsage usage,
-            JobReporter reporter) {
-        this.self = self;
+    JobLoop(JobStore store, CallContext context, JobUsage usage, JobReporter reporter) {
         this.store = store;
-        this.eventLoop = eventLoop;
-        this.environment = environment;
+        this.environment = store.node.environment();
         this.gateway = context.gateway();
         this.usage = usage;
         this.reporter = reporter;
-        this.turns = new TurnScheduler(eventLoop, environment.nanos(), this::turn);
+        this.host = store.node.host(this, JobFormat.STORE, store.eventLoop);
         this.core = new JobCore(
-                self,
+                store.self,
                 reporter::isOpen,
                 queue -> !context.respondersOf(queue).isEmpty(),
                 environment.random(),
@@ -134,12 +102,12 @@ public final class JobLoop {
         return environment.wallMillis().getAsLong();
     }
 
-    /** Runs until the node stops. Fails after an internal error. */
+    /** Runs until the node stops. */
     Mono<Void> run() {
         return Mono.when(
-                store.versions().filter(this::isNews).doOnNext(version -> wake()),
+                host.changes().filter(this::isNews).doOnNext(version -> wake()),
                 store.contextChanges().filter(change -> isActive).doOnNext(change -> wake()),
-                store.run().takeUntilOther(closed()),
+                store.disks.run().takeUntilOther(closed()),
                 store.running().filter(usage::updateRunning).doOnNext(counts -> wake()),
                 copies.run(store::copied, this::copied),
                 agreements.run(store::agreed, this::wake),
@@ -152,29 +120,29 @@ public final class JobLoop {
     }
 
     private boolean isNews(SortedTree<Siblings> version) {
-        return !isWriting && !core.hasSeen(version) && (isActive || version.size() > 0);
+        return !core.hasSeen(version) && (isActive || version.size() > 0);
     }
 
     /** Only callers wait for a copy, so the core needs no turn unless more of them are waiting. */
     private void copied() {
         gateway.signals.flush();
-        if (!copies.isIdle() || !commands.isEmpty()) {
+        if (!copies.isIdle() || host.hasCommands()) {
             wake();
         }
     }
 
     /** Returns a new job id. Thread-safe. */
     String nextId() {
-        return JobIds.id(self, lastId.incrementAndGet());
+        return JobIds.id(store.self, lastId.incrementAndGet());
     }
 
     /** Returns the group of a bulk. Groups are reused in turn, which bounds the number of lanes. Thread-safe. */
     long nextBulk() {
-        return JobIds.unique(self, lastBulk.incrementAndGet() % MAX_BULKS);
+        return JobIds.unique(store.self, lastBulk.incrementAndGet() % MAX_BULKS);
     }
 
     boolean isClosed() {
-        return isClosed;
+        return host.isStopped();
     }
 
     Mono<Void> closed() {
@@ -195,58 +163,87 @@ public final class JobLoop {
         return submit("", 0, unused -> true, agreements).onErrorComplete().then();
     }
 
+    /**
+     * Bounded by the capacity of the queues, and by the calls that applications have in flight.
+     *
+     * @param bytes the size of the job that the action adds, or 0
+     * @param barrier what a result other than null waits for
+     */
     private <R> Mono<R> submit(
             String queue, long bytes, Function<JobCore, @Nullable R> action, @Nullable Barrier barrier) {
         return Mono.create(sink -> {
             usage.reserve(queue, bytes);
-            commands.add(new Command<>(queue, bytes, action, barrier, sink));
-            wake();
+            isActive = true;
+            host.submit(new CoreHost.Command() {
+                @Override
+                public void run() {
+                    answer(sink, action.apply(core), bytes, barrier);
+                    reservations.add(() -> usage.reserve(queue, -bytes));
+                }
+
+                @Override
+                public void reject() {
+                    usage.reserve(queue, -bytes);
+                    gateway.signals.execute(() -> sink.error(StoppedErrors.create()));
+                }
+            });
+        });
+    }
+
+    private <R> void answer(MonoSink<R> sink, @Nullable R result, long bytes, @Nullable Barrier barrier) {
+        if (result == null || barrier == null) {
+            gateway.signals.add(() -> sink.success(result));
+            return;
+        }
+        uncopiedBytes += bytes;
+        barrier.await(error -> {
+            uncopiedBytes -= bytes;
+            gateway.signals.add(error == null ? () -> sink.success(result) : () -> sink.error(error));
         });
     }
 
     private void wake() {
         isActive = true;
-        if (isClosed || !turns.wake()) {
-            isClosed = true;
-            failCommands();
-        }
+        host.wake();
     }
 
-    /** A job's entry, the query for its copy and its attempt leave in one socket write per peer. */
-    private void turn() {
-        if (isClosed) {
-            return;
-        }
-        try {
-            store.corked(() -> gateway.drainAfter(() -> {
-                JobCore.Context context = store.context();
-                Time now = environment.now();
-                turns.wakeAfter(now.nanos(), core.begin(store.entries(), context, now) ? advance(context, now) : 0);
-            }));
-        } catch (RuntimeException | Error error) {
-            termination.tryEmitError(new IllegalStateException("Failed to process enqueued jobs", error));
-        }
+    private void post(Runnable result) {
+        isActive = true;
+        host.post(result);
     }
 
-    private long advance(JobCore.Context context, Time now) {
-        for (Runnable event = events.poll(); event != null; event = events.poll()) {
-            event.run();
+    @Override
+    public boolean begin(SortedTree<Siblings> entries, Time now) {
+        gateway.hold(); // so that a job's attempt leaves with its entry and the query for its copy
+        JobCore.Context context = store.context();
+        isReady = context.isReady();
+        if (core.begin(entries, context, now)) {
+            return true;
         }
-        List<Command<?>> taken = new ArrayList<>();
-        while (context.isReady()
-                && taken.size() < COMMANDS_PER_TURN
-                && uncopiedBytes < MAX_UNCOPIED_BYTES
-                && !commands.isEmpty()) {
-            taken.add(apply(commands.remove()));
-        }
+        gateway.drain();
+        return false;
+    }
+
+    @Override
+    public boolean acceptsCommands() {
+        return isReady && uncopiedBytes < MAX_UNCOPIED_BYTES;
+    }
+
+    @Override
+    public void end() {
         long next = core.advance();
         if (isFinishDue) {
             isFinishDue = false;
             core.finish();
         }
-        flushWrites();
+        if (!writes.isEmpty()) {
+            host.write(writes);
+            writes = new ArrayList<>();
+            core.written(host.entries());
+        }
         core.takeCounts().forEach(usage::update);
-        taken.forEach(command -> usage.reserve(command.queue, -command.bytes));
+        reservations.forEach(Runnable::run);
+        reservations.clear();
         if (core.unreadable() > 0) {
             reporter.unreadable();
         }
@@ -256,55 +253,27 @@ public final class JobLoop {
         if (!isSampling && !executions.isEmpty()) {
             sampleLater();
         }
-        next = Math.min(next, usage.report(now.nanos()));
-        return taken.size() == COMMANDS_PER_TURN ? 0 : next;
+        untilTurn = Math.min(next, usage.report(host.now().nanos()));
+        gateway.drain();
+    }
+
+    @Override
+    public long flushed() {
+        return untilTurn;
     }
 
     /** A write for each start and end would cost as much as the job. */
     private void sampleLater() {
         isSampling = true;
-        eventLoop.schedule(this::sample, SAMPLE_NANOS, TimeUnit.NANOSECONDS);
+        store.eventLoop.schedule(() -> host.guard(this::sample), SAMPLE_NANOS, TimeUnit.NANOSECONDS);
     }
 
     private void sample() {
         isSampling = false;
-        if (!isClosed) {
-            Map<String, Long> counts = core.running();
-            store.publishRunning(counts, core.longRuns(environment.now()));
-            if (!counts.isEmpty()) {
-                sampleLater();
-            }
-        }
-    }
-
-    private void flushWrites() {
-        if (!writes.isEmpty()) {
-            isWriting = true;
-            store.write(writes);
-            isWriting = false;
-            writes = new ArrayList<>();
-            core.written(store.entries());
-        }
-    }
-
-    private <R> Command<R> apply(Command<R> command) {
-        R result = command.action.apply(core);
-        if (result == null || command.barrier == null) {
-            gateway.signals.add(() -> command.sink.success(result));
-            return command;
-        }
-        uncopiedBytes += command.bytes;
-        command.barrier.await(error -> {
-            uncopiedBytes -= command.bytes;
-            gateway.signals.add(error == null ? () -> command.sink.success(result) : () -> command.sink.error(error));
-        });
-        return command;
-    }
-
-    private void post(Runnable event) {
-        if (!isClosed) {
-            events.add(event);
-            wake();
+        Map<String, Long> counts = core.running();
+        store.publishRunning(counts, core.longRuns(environment.now()));
+        if (!counts.isEmpty()) {
+            sampleLater();
         }
     }
 
@@ -331,7 +300,7 @@ public final class JobLoop {
     }
 
     boolean owns(CallEvent.Execute execute) {
-        return execute.sender().origin().equals(self) && executions.containsKey(execute.execution());
+        return execute.sender().origin().equals(store.self) && executions.containsKey(execute.execution());
     }
 
     void observe(CallCommand.Emit emit) {
@@ -370,27 +339,21 @@ public final class JobLoop {
     }
 
     private boolean settle() {
-        turn();
-        return events.isEmpty();
+        host.turn();
+        return !host.hasResults();
     }
 
     void close() {
-        isClosed = true;
-        turns.stopTimer();
+        host.stop();
+        usage.close();
+    }
+
+    @Override
+    public void stopped() {
         copies.close(StoppedErrors.create());
         agreements.close(StoppedErrors.create());
         quorums.close(StoppedErrors.create());
         termination.tryEmitEmpty();
-        failCommands();
-        usage.close();
-    }
-
-    private void failCommands() {
-        for (Command<?> next = commands.poll(); next != null; next = commands.poll()) {
-            Command<?> command = next;
-            usage.reserve(command.queue, -command.bytes);
-            gateway.signals.add(() -> command.sink.error(StoppedErrors.create()));
-        }
         gateway.signals.flush();
     }
 

@@ -146,7 +146,8 @@ final class StoredQueue<T> {
     }
 
     /** Returns null if the job cannot be decoded, which is counted as a rejection. */
-    @Nullable DeadLetter<T> deadLetter(DeadEntry letter) {
+    @Nullable
+    DeadLetter<T> deadLetter(DeadEntry letter) {
         DeadJob<T> job = deadJob(letter);
         try {
             return new DeadLetter<>(
@@ -171,7 +172,7 @@ final class StoredQueue<T> {
         private final long replaced;
 
         Draft(JobLoop running, T value, JobOptions jobOptions, long bulk, CallMessage.@Nullable Call parent) {
-            running.store.checkDisks();
+            running.store.disks.check();
             String given = Objects.requireNonNull(jobOptions, "options").id();
             Bytes payload = context.encode(codec, value, name);
             Object order = options.key() == null ? null : options.key().apply(value);
@@ -225,7 +226,7 @@ final class StoredQueue<T> {
             if (fits(BULK_SHARE)) {
                 return Mono.just(this);
             }
-            Mono<Boolean> polled = Flux.interval(BULK_POLL, running.eventLoop)
+            Mono<Boolean> polled = Flux.interval(BULK_POLL, running.store.eventLoop)
                     .take(BULK_TIMEOUT.dividedBy(BULK_POLL))
                     .takeUntilOther(running.closed())
                     .any(poll -> fits(BULK_SHARE));

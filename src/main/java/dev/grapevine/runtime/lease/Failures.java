@@ -24,7 +24,8 @@ final class Failures {
         String counts = rule + " did not confirm in time (members required: " + unconfirmed.needed() + "; answered: "
                 + answers + (areEnough ? ", not all of which count)" : ")");
         if (rule.needsExpected()) {
-            return counts + ". " + node.explainNoMajority();
+            return counts + ". "
+                    + node.host().quorum().explainNoMajority(node.members().size());
         }
         return areEnough ? counts + ". A member may still be syncing, or have a slow disk" : counts;
     }

@@ -18,10 +18,13 @@ import dev.grapevine.protocol.leases.LeaseEffect;
 import dev.grapevine.protocol.leases.LeaseEffect.Reason;
 import dev.grapevine.protocol.leases.LeaseTerms.Quorum;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Input.Confirm.What;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.replicated.Replicas;
-import dev.grapevine.runtime.support.TurnScheduler;
+import dev.grapevine.runtime.store.ConfirmationTracker;
+import dev.grapevine.runtime.store.CoreHost;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -31,43 +34,32 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
-/**
- * Runs a bound node's {@link LeaseCore} in turns on the event loop, between the steps of the node's own core, and applies
- * its effects to the store and the requests.
- */
-final class LeaseLoop {
+/** Connects a bound node's {@link LeaseCore} to its host, and applies its effects to the store and the requests. */
+final class LeaseLoop implements CoreHost.Core {
 
     private static final Logger log = LoggerFactory.getLogger(LeaseLoop.class);
-
-    private static final int INPUTS_PER_TURN = 512;
 
     /** A member without requests reads the claims in batches. Seeing one late only delays its expiry by as much. */
     private static final long OBSERVATION_NANOS = 10_000_000L;
 
+    final CoreHost host;
+
     private final LeaseNode node;
     private final Scheduler eventLoop;
-    private final TurnScheduler turns;
     private final Predicate<Replicas> isOrphaned;
     private final String self;
     private final LeaseCore core;
-
-    /** Bounded by the limit of requests. */
-    private final Queue<Runnable> inputs = new ConcurrentLinkedQueue<>();
-
-    /** The next step takes all of these first, so that a burst of requests does not delay a renewal. */
-    private final Queue<Runnable> results = new ConcurrentLinkedQueue<>();
 
     private final Map<LeaseRequest, Request> submitted = new HashMap<>();
     private final Map<Long, LeaseRequest> requests = new HashMap<>();
@@ -78,14 +70,12 @@ final class LeaseLoop {
     private final Map<Quorum, Throwable> failures = new ConcurrentHashMap<>();
 
     private SortedTree<Siblings> observed = SortedTree.empty();
-    private volatile boolean isBacklogged;
-    private boolean isWriting;
     private long lastId;
 
     LeaseLoop(LeaseNode node, Scheduler eventLoop, Quorum sweepRule, Predicate<Replicas> isOrphaned) {
         this.node = node;
         this.eventLoop = eventLoop;
-        this.turns = new TurnScheduler(eventLoop, () -> node.now().nanos(), this::turn);
+        this.host = node.host().host(this, LeaseCore.STORE, eventLoop);
         this.isOrphaned = isOrphaned;
         this.self = ClaimKey.ownerOf(node.self().origin());
         this.core = new LeaseCore(self, sweepRule, node.now());
@@ -94,19 +84,19 @@ final class LeaseLoop {
     /** Follows the store until the node stops. Thread-safe. */
     void start(boolean hasLeft) {
         if (hasLeft) {
-            post(core::leave);
+            host.submit(core::leave);
         }
-        post(() -> node.claimChanges().doOnTerminate(turns::stopTimer).subscribe(version -> claimsChanged()));
+        host.submit(() -> host.changes().subscribe(version -> claimsChanged()));
     }
 
     private void claimsChanged() {
-        if (isWriting || isObserved(node.claims())) {
+        if (isObserved(host.entries())) {
             return;
         }
         if (requests.isEmpty()) {
-            turns.wakeAfter(node.now().nanos(), OBSERVATION_NANOS);
+            host.wakeAfter(node.now().nanos(), OBSERVATION_NANOS);
         } else {
-            wake();
+            host.wake();
         }
     }
 
@@ -115,10 +105,10 @@ final class LeaseLoop {
         return version == observed;
     }
 
-    /** Thread-safe. */
+    /** Bounded by the limit of requests. Thread-safe. */
     void acquire(LeaseRequest request) {
-        post(() -> {
-            if (node.lifecycle().hasReached(Phase.HANDING_OVER)) {
+        host.submit(() -> {
+            if (node.host().lifecycle().hasReached(Phase.HANDING_OVER)) {
                 request.refuse(unavailable(request, Reason.STOPPING));
             } else if (!request.isInvalidated()) { // otherwise its cancellation has overtaken it
                 long wait = request.wait == null
@@ -134,7 +124,7 @@ final class LeaseLoop {
 
     /** Thread-safe. */
     void release(LeaseRequest request) {
-        post(() -> applyRelease(request));
+        host.submit(() -> applyRelease(request));
     }
 
     private void applyRelease(LeaseRequest request) {
@@ -149,33 +139,33 @@ final class LeaseLoop {
 
     /** Applies an input before it returns. Runs on the event loop. */
     void applyNow(Consumer<LeaseCore> input) {
-        results.add(() -> input.accept(core));
-        turn();
+        host.turn(() -> input.accept(core));
     }
 
-    private void post(Runnable input) {
-        inputs.add(input);
-        wake();
+    @Override
+    public boolean begin(SortedTree<Siblings> entries, Time now) {
+        core.setContentionDelay(node.contentionDelay());
+        core.begin(changes(entries), now);
+        return true;
     }
 
-    /** A backlog continues on the timer. If the event loop has stopped, the stop has ended the requests. */
-    private void wake() {
-        if (!isBacklogged) {
-            turns.wake();
-        }
+    @Override
+    public void end() {
+        apply(core.end());
     }
 
-    private void turn() {
-        List<LeaseEffect.Write> changes = changes();
-        Time now = node.now(); // not before the changes were seen
-        node.corked(() -> apply(step(changes, now)));
+    @Override
+    public long flushed() {
         if (!released.isEmpty()) {
             signalReleases();
         }
-        if (!inputs.isEmpty() || !results.isEmpty()) {
-            wake(); // in case it arrived as the backlog ended
-        }
-        turns.wakeAfter(now.nanos(), isBacklogged ? 0 : core.untilStep());
+        return core.untilStep();
+    }
+
+    /** Nothing renews the leases from now on. {@link LeaseRuntime#stop} refuses the requests that still wait. */
+    @Override
+    public void stopped() {
+        requests.values().forEach(request -> request.lose(LeaseRuntime.STOPPING));
     }
 
     /** Yields to the socket writes that the turn has scheduled, because a caller may end the process on its result. */
@@ -190,24 +180,8 @@ final class LeaseLoop {
         }
     }
 
-    /** Synchronized with {@link #otherHolder}. */
-    private synchronized List<LeaseEffect> step(List<LeaseEffect.Write> changes, Time now) {
-        core.setContentionDelay(node.contentionDelay());
-        core.begin(changes, now);
-        while (!results.isEmpty()) {
-            results.remove().run();
-        }
-        int taken = 0;
-        for (; taken < INPUTS_PER_TURN && !inputs.isEmpty(); taken++) {
-            inputs.remove().run();
-        }
-        isBacklogged = taken == INPUTS_PER_TURN;
-        return core.end();
-    }
-
-    private List<LeaseEffect.Write> changes() {
+    private List<LeaseEffect.Write> changes(SortedTree<Siblings> current) {
         List<LeaseEffect.Write> changes = new ArrayList<>();
-        SortedTree<Siblings> current = node.claims();
         if (!isObserved(current)) {
             current.changesSince(observed)
                     .forEachRemaining(change ->
@@ -223,7 +197,7 @@ final class LeaseLoop {
 
     private boolean differsOnlyBy(List<Input.Write> writes) {
         Set<Bytes> changed = new HashSet<>();
-        node.claims().changesSince(observed).forEachRemaining(change -> changed.add(change.key()));
+        host.entries().changesSince(observed).forEachRemaining(change -> changed.add(change.key()));
         writes.forEach(write -> changed.remove(write.key()));
         return changed.isEmpty();
     }
@@ -238,30 +212,37 @@ final class LeaseLoop {
             }
         }
         if (!writes.isEmpty()) {
-            isWriting = true;
-            node.writeClaims(writes);
-            isWriting = false;
+            host.write(writes);
             assert Invariants.UNCHECKED || differsOnlyBy(writes) : "A step of local writes has changed other claims";
-            observed = node.claims(); // the core knows its own writes
+            observed = host.entries(); // the core knows its own writes
         }
 
         for (LeaseEffect effect : effects) {
             if (effect instanceof LeaseEffect.Confirm confirm) {
-                node.confirmClaims(confirm)
-                        .subscribe(null, error -> confirmed(confirm, error), () -> confirmed(confirm, null));
+                confirm(confirm).subscribe(null, error -> confirmed(confirm, error), () -> confirmed(confirm, null));
             } else if (effect instanceof LeaseEffect.OfRequest event) {
                 deliver(event, Objects.requireNonNull(requests.get(event.request())));
             }
         }
     }
 
+    private Mono<Void> confirm(LeaseEffect.Confirm confirm) {
+        ConfirmationTracker tracker = node.host().confirmations();
+        Duration timeout = Duration.ofNanos(confirm.timeout());
+        What what = confirm.reads() ? What.WRITTEN_THEN_READ : What.WRITTEN;
+        return switch (confirm.quorum()) {
+            case MAJORITY -> tracker.await(LeaseCore.STORE, Replicas.majority(), timeout, what);
+            case ALL -> tracker.await(LeaseCore.STORE, Replicas.all(), timeout, what);
+            case HALF -> tracker.await(LeaseCore.STORE, present -> (present + 1) / 2, timeout, what);
+        };
+    }
+
     private void confirmed(LeaseEffect.Confirm confirm, @Nullable Throwable error) {
         Replicas rule = confirm.quorum() == Quorum.MAJORITY ? Replicas.majority() : Replicas.all();
         failures.compute(confirm.quorum(), (same, earlier) -> error);
-        results.add(() -> core.confirmed(
+        host.post(() -> core.confirmed(
                 confirm.id(),
                 error != null ? Outcome.FAILED : isOrphaned.test(rule) ? Outcome.ORPHANED : Outcome.CONFIRMED));
-        wake();
     }
 
     private void deliver(LeaseEffect.OfRequest effect, LeaseRequest request) {
@@ -279,7 +260,7 @@ final class LeaseLoop {
             request.grant(granted.token(), granted.confirmedAt(), () -> failure(request));
         } else if (effect instanceof LeaseEffect.Renewed renewed) {
             if (!request.renew(renewed.confirmedAt())) {
-                post(() -> core.expired(input));
+                host.submit(() -> core.expired(input));
             }
         } else if (effect instanceof LeaseEffect.Held held) {
             String causes = held.owner().equals(self) && request.id.kind() == LeaseName.Kind.LOCK
@@ -314,7 +295,7 @@ final class LeaseLoop {
 
     private String describe(Reason reason, LeaseRequest request) {
         Throwable failure = failure(request);
-        String limit = node.exceedsMaxLinks()
+        String limit = node.members().size() - 1 > node.host().maxLinks().getAsInt()
                 ? ". The cluster has more members than maxConnections (grapevine.links.max-connections) allows links to"
                 : "";
         return switch (reason) {
@@ -357,7 +338,7 @@ final class LeaseLoop {
     Optional<String> otherHolder(LeaseName id) {
         Bytes prefix = Bytes.utf8(id.prefix());
         Map<ClaimKey, Claim> claims = new LinkedHashMap<>();
-        Iterator<Map.Entry<Bytes, Siblings>> entries = node.claims().iterator(prefix);
+        Iterator<Map.Entry<Bytes, Siblings>> entries = host.entries().iterator(prefix);
         while (entries.hasNext()) {
             Map.Entry<Bytes, Siblings> entry = entries.next();
             if (!entry.getKey().startsWith(prefix)) {
@@ -365,7 +346,7 @@ final class LeaseLoop {
             }
             claims.compute(ClaimKey.decode(entry.getKey()), (same, none) -> decode(entry.getValue()));
         }
-        synchronized (this) {
+        synchronized (this) { // against a turn
             return Optional.ofNullable(core.holder(claims, node.now().nanos()));
         }
     }

@@ -204,11 +204,11 @@ public final class LeaseRuntime {
     }
 
     boolean hasResigned() {
-        return node.lifecycle().hasReached(Phase.LEAVING);
+        return node.host().isLeaving();
     }
 
     boolean isClosed() {
-        return node.lifecycle().hasReached(Phase.HANDING_OVER);
+        return node.host().lifecycle().hasReached(Phase.HANDING_OVER);
     }
 
     /** Ends the leaders' terms and the schedules; other leases serve the calls in flight. Runs on the event loop. */
@@ -220,7 +220,9 @@ public final class LeaseRuntime {
 
     /** Members that have left ask each other only for a majority of several. Otherwise only the last one may acquire. */
     public boolean isOrphaned(Replicas rule) {
-        return hasLeftPeers && node.members().isEmpty() && !(rule.needsExpected() && node.expectedMembers() > 1);
+        return hasLeftPeers
+                && node.members().isEmpty()
+                && !(rule.needsExpected() && node.host().expectedMembers() > 1);
     }
 
     /** Returns whether no lease is held or awaited. */
@@ -254,7 +256,7 @@ public final class LeaseRuntime {
     public int abort() {
         int open = unfinished() + lostWhileLeaving.get();
         // Members that have left may still find a majority.
-        applyNow(core -> core.abort(!isAlone() || node.expectedMembers() > 1));
+        applyNow(core -> core.abort(!isAlone() || node.host().expectedMembers() > 1));
         aborted.tryEmitEmpty();
         return open;
     }
@@ -263,6 +265,7 @@ public final class LeaseRuntime {
     public void stop() {
         resigned.tryEmitEmpty();
         abort();
+        loop().ifPresent(running -> running.host.stop());
         new ArrayList<>(requests)
                 .stream()
                         .map(LeasedWork::lease)

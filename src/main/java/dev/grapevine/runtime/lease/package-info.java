@@ -2,7 +2,7 @@
  * Internal: leases and scheduled tasks, built on replicated maps and their confirmed operations.
  *
  * <ul>
- *   <li>{@code LeaseLoop} runs the core of leases on the event loop.
+ *   <li>{@code LeaseLoop} connects the core of leases to its host, and applies its effects.
  *   <li>{@code LeaseRequest} keeps the holder's deadline. {@code LeasedWork} cancels its work, and delays the release
  *       until that has settled.
  *   <li>{@code ProtectedBranches} shields the branches of {@code Lease.protect} from cancellation.

@@ -1,6 +1,8 @@
 package dev.grapevine.runtime.node;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.atomic.AtomicCall;
@@ -16,29 +18,27 @@ import dev.grapevine.replicated.AtomicCallException;
 import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.request.CallOutcome;
+import dev.grapevine.runtime.store.CoreHost;
 import dev.grapevine.runtime.store.StoreType;
-import dev.grapevine.runtime.store.StoreView;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.runtime.support.TaskDispatcher;
-import dev.grapevine.runtime.support.TurnScheduler;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 
-/** Runs the {@link AtomicCore} of one map in turns on a bound node's event loop, and applies its effects. */
+/** Connects the {@link AtomicCore} of one map to its host on a bound node, and applies its effects. */
 @NullMarked
-final class AtomicLoop {
+final class AtomicLoop implements CoreHost.Core {
 
     /** The limit for the calls in flight: 65,536 small ones, or 64 MiB. */
     private static final long MAX_WEIGHT = 64 << 20;
@@ -50,7 +50,7 @@ final class AtomicLoop {
 
     private static final Duration STALE_POLL = Duration.ofMillis(100);
 
-    private final class PendingCall extends AtomicCall {
+    private final class PendingCall extends AtomicCall implements CoreHost.Command {
         final MonoSink<Result> sink;
         final int weight;
         final long start = now().nanos();
@@ -60,22 +60,33 @@ final class AtomicLoop {
             this.sink = sink;
             this.weight = Math.max(MIN_CALL_WEIGHT, key.length() + length);
         }
+
+        @Override
+        public void run() {
+            core.submit(this, host.now());
+        }
+
+        @Override
+        public void reject() {
+            fail(this, Reason.STOPPED, isProposed());
+            users.flush();
+        }
     }
+
+    final CoreHost host;
 
     private final NodeComponents node;
     private final BoundResources bound;
     private final String name;
     private final String store;
-    private final StoreView view;
     private final Replicas rule;
     private final BooleanSupplier isOrphaned;
     private final AtomicCore core;
-    private final TurnScheduler turns;
     private final TaskDispatcher users;
-    private final Queue<Consumer<Time>> inputs = new ConcurrentLinkedQueue<>();
+    private final Set<PendingCall> pending = Collections.synchronizedSet(new LinkedHashSet<>());
     private final AtomicLong weight = new AtomicLong();
     private final long startedAt;
-    private volatile boolean isStopped;
+    private List<AtomicEffect> effects = List.of();
     private @Nullable Throwable exchangeFailure;
     private List<Member> members = List.of();
     private Set<Long> proposers = Set.of();
@@ -85,7 +96,6 @@ final class AtomicLoop {
         this.bound = bound;
         this.name = name;
         this.store = StoreType.ATOMIC_MAP.store(name);
-        this.view = node.views().stores().of(store);
         this.rule = rule;
         this.isOrphaned = isOrphaned;
         this.startedAt = now().nanos();
@@ -95,27 +105,22 @@ final class AtomicLoop {
                 node.ingress().maxEntryBytes(),
                 node.config().environment().random(),
                 now());
-        this.turns =
-                new TurnScheduler(bound.scheduler(), node.config().environment().nanos(), this::turn);
+        this.host = node.hostNode().host(this, store, bound.scheduler());
         this.users = new TaskDispatcher(node.calls().threads(), Integer.MAX_VALUE);
-    }
-
-    /** Starts the timer for sweeps. Thread-safe. */
-    void start() {
-        turns.wake();
     }
 
     /** Thread-safe. */
     Mono<Result> submit(Bytes key, int length, boolean mayBlock, Operation operation) {
         return Mono.create(sink -> {
             PendingCall call = new PendingCall(key, length, mayBlock, operation, sink);
+            pending.add(call);
             if (weight.addAndGet(call.weight) > MAX_WEIGHT) {
                 ended(call, CallOutcome.NO_RESPONDER);
                 sink.error(failure(name, "this member has 65,536 calls or 64 MiB in flight on the map", false, null));
                 return;
             }
-            post(now -> core.submit(call, now));
-            sink.onCancel(() -> post(now -> core.fail(call, Reason.CANCELLED)));
+            host.submit(call);
+            sink.onCancel(() -> host.post(() -> core.fail(call, Reason.CANCELLED)));
         });
     }
 
@@ -123,47 +128,17 @@ final class AtomicLoop {
         return weight.get() == 0;
     }
 
-    private void post(Consumer<Time> input) {
-        inputs.add(input);
-        if (isStopped) {
-            stop();
-        } else {
-            turns.wake();
+    @Override
+    public boolean begin(SortedTree<Siblings> entries, Time now) {
+        if (!node.ingress().acceptsWrites()) {
+            host.stop(); // the state has been handed over
         }
+        return !host.isStopped();
     }
 
-    /** Fails all calls. Runs on the event loop first, and then on any thread that brings another input. */
-    void stop() {
-        isStopped = true;
-        turns.stopTimer();
-        synchronized (this) {
-            takeInputs(now());
-            core.stop().forEach(this::signal);
-        }
-        users.flush();
-    }
-
-    private void takeInputs(Time now) {
-        for (Consumer<Time> input = inputs.poll(); input != null; input = inputs.poll()) {
-            input.accept(now);
-        }
-    }
-
-    private void turn() {
-        if (isStopped || !node.ingress().acceptsWrites()) {
-            stop();
-            return;
-        }
-        Time now = now();
-        takeInputs(now);
-        List<AtomicEffect> effects = core.step(view.entries(), now);
-        bound.links().corked(() -> write(effects));
-        effects.forEach(this::signal);
-        users.flush();
-        turns.wakeAfter(now.nanos(), core.untilStep(now));
-    }
-
-    private void write(List<AtomicEffect> effects) {
+    @Override
+    public void end() {
+        effects = core.step(host.entries(), host.now());
         List<Input.Write> writes = new ArrayList<>();
         for (AtomicEffect effect : effects) {
             if (effect instanceof AtomicEffect.Write write) {
@@ -171,7 +146,7 @@ final class AtomicLoop {
             }
         }
         if (!writes.isEmpty()) {
-            node.commands().accept(new Input.Writes(store, writes));
+            host.write(writes);
         }
         if (effects.stream().anyMatch(AtomicEffect.Exchange.class::isInstance)) {
             // The log is awaited so that a kill loses nothing. Under the policy ALWAYS, the confirmation awaits the
@@ -186,6 +161,20 @@ final class AtomicLoop {
                     .and(logged)
                     .subscribe(null, this::exchanged, () -> exchanged(orphanFailure()));
         }
+    }
+
+    @Override
+    public long flushed() {
+        effects.forEach(this::signal);
+        effects = List.of();
+        users.flush();
+        return core.untilStep(host.now());
+    }
+
+    @Override
+    public void stopped() {
+        List.copyOf(pending).forEach(call -> fail(call, Reason.STOPPED, call.isProposed()));
+        users.flush();
     }
 
     /** After a full restart, all present members may lack the values of one that outlived them. A majority cannot. */
@@ -204,14 +193,14 @@ final class AtomicLoop {
 
     private void exchanged(@Nullable Throwable error) {
         exchangeFailure = error;
-        post(now -> core.exchanged(error == null, now));
+        host.post(() -> core.exchanged(error == null, host.now()));
     }
 
     private void signal(AtomicEffect effect) {
         if (effect instanceof AtomicEffect.Evaluate evaluate) {
             users.add(() -> {
                 evaluate.evaluation().run(node.config().environment().nanos());
-                post(now -> core.evaluated(evaluate.evaluation()));
+                host.post(() -> core.evaluated(evaluate.evaluation()));
             });
         } else if (effect instanceof AtomicEffect.Conflict) {
             node.observer().atomicConflict(name);
@@ -220,20 +209,28 @@ final class AtomicLoop {
             ended(call, error == null ? CallOutcome.SUCCESS : CallOutcome.REMOTE_FAILURE);
             users.add(error == null ? () -> call.sink.success(done.result()) : () -> call.sink.error(error));
         } else if (effect instanceof AtomicEffect.Failed failed && failed.call() instanceof PendingCall call) {
-            if (failed.reason() == Reason.CANCELLED) {
-                ended(call, CallOutcome.CANCELLED);
-                return;
-            }
-            ended(call, failed.mayHaveTakenEffect() ? CallOutcome.UNKNOWN : CallOutcome.NO_RESPONDER);
-            Throwable cause = failed.reason() == Reason.UNCONFIRMED ? exchangeFailure : null;
-            String reason = describe(failed.reason(), cause);
-            users.add(() -> call.sink.error(failure(name, reason, failed.mayHaveTakenEffect(), cause)));
+            fail(call, failed.reason(), failed.mayHaveTakenEffect());
         }
     }
 
-    private void ended(PendingCall call, CallOutcome outcome) {
+    private void fail(PendingCall call, Reason reason, boolean isInDoubt) {
+        if (reason == Reason.CANCELLED) {
+            ended(call, CallOutcome.CANCELLED);
+        } else if (ended(call, isInDoubt ? CallOutcome.UNKNOWN : CallOutcome.NO_RESPONDER)) {
+            Throwable cause = reason == Reason.UNCONFIRMED ? exchangeFailure : null;
+            String description = describe(reason, cause);
+            users.add(() -> call.sink.error(failure(name, description, isInDoubt, cause)));
+        }
+    }
+
+    /** Returns false if the call has ended before. */
+    private boolean ended(PendingCall call, CallOutcome outcome) {
+        if (!pending.remove(call)) {
+            return false;
+        }
         weight.addAndGet(-call.weight);
         node.observer().atomicCallEnded(name, outcome, now().nanos() - call.start);
+        return true;
     }
 
     private String describe(Reason reason, @Nullable Throwable cause) {

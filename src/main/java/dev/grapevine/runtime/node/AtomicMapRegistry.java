@@ -88,7 +88,7 @@ public final class AtomicMapRegistry {
         if (bound != null && opened != null && !isStopped && node.ingress().isBound() && !loops.containsKey(name)) {
             AtomicLoop loop = new AtomicLoop(node, bound, name, opened.rule, () -> leases.isOrphaned(opened.rule));
             loops.put(name, loop);
-            loop.start();
+            loop.host.wake(); // starts the timer for sweeps
         }
         return loops.get(name);
     }
@@ -109,6 +109,6 @@ public final class AtomicMapRegistry {
             isStopped = true;
             running = List.copyOf(loops.values());
         }
-        running.forEach(AtomicLoop::stop);
+        running.forEach(loop -> loop.host.stop());
     }
 }

@@ -130,10 +130,17 @@ public final class NodeBinder {
                 .followInitialSync(node.views().initialSync().changes(Schedulers.immediate()), transport.scheduler())
                 .subscribe();
         node.calls().open(transport.scheduler());
-        JobStore jobs = new ReplicatedJobStore(node, described.origin(), transport.scheduler());
-        node.calls()
-                .runJobs(described.origin(), jobs, transport.scheduler(), config.environment())
-                .subscribe(null, error -> shutdown.failed(error).subscribe());
+        NodeViews views = node.views();
+        JobStore jobs = new JobStore(
+                node.hostNode(),
+                described.origin(),
+                transport.scheduler(),
+                node.storage(),
+                views.initialSync(),
+                views.joinState(),
+                views::badLinks);
+        node.calls().runJobs(jobs).and(status.failure()).subscribe(null, error -> shutdown.failed(error)
+                .subscribe());
         node.views().stores().tracker().run().subscribe();
         return resources;
     }

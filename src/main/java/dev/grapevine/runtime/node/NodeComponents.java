@@ -8,15 +8,20 @@ import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.call.CallRuntime;
 import dev.grapevine.runtime.ingress.Ingress;
 import dev.grapevine.runtime.ingress.StateBudget;
+import dev.grapevine.runtime.lease.LeaseNode;
 import dev.grapevine.runtime.link.NodeHandshake;
 import dev.grapevine.runtime.storage.NodeStorage;
+import dev.grapevine.runtime.store.HostNode;
 import dev.grapevine.runtime.store.StoreCatalog;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.StartReminder;
+import dev.grapevine.runtime.support.TaskDispatcher;
 import dev.grapevine.runtime.topic.AcknowledgeTimeouts;
 import dev.grapevine.runtime.topic.Backlog;
 import dev.grapevine.runtime.topic.ReplayRegistry;
 import java.util.List;
+import java.util.Objects;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /**
@@ -125,6 +130,36 @@ public record NodeComponents(
                 ? new UserThreads(
                         "grapevine-" + config.cluster() + "-calls", CallRuntime.MAX_THREADS, environment.nanos())
                 : environment.delivery();
+    }
+
+    HostNode hostNode() {
+        return new HostNode(
+                config.environment(),
+                config.settings(),
+                config.expectedMembers(),
+                status.lifecycle(),
+                commands,
+                ingress,
+                views.members(),
+                views.quorum(),
+                views.stores(),
+                views.confirmations(),
+                views::maxLinks,
+                steps -> Objects.requireNonNull(status.bound()).links().corked(steps),
+                status::fail);
+    }
+
+    public LeaseNode leaseNode(DataTypeFactory dataTypes, Mono<Void> ready) {
+        return new LeaseNode(
+                hostNode(),
+                dataTypes::map,
+                ready,
+                calls.threads(),
+                new TaskDispatcher(calls.threads(), Integer.MAX_VALUE),
+                self::member,
+                status::eventLoop,
+                views::isPartial,
+                log::node);
     }
 
     /** Returns the schedulers that run user code. */

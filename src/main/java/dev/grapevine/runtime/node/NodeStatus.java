@@ -24,6 +24,7 @@ public final class NodeStatus {
     private final StartReminder reminder;
     private final Sinks.Empty<Void> joined = Sinks.empty();
     private final Sinks.Empty<Void> stopping = Sinks.empty();
+    private final Sinks.Empty<Void> failure = Sinks.empty();
     private @Nullable Mono<BoundResources> binding;
     private volatile @Nullable Registration registration;
     private volatile @Nullable BoundResources bound;
@@ -47,8 +48,16 @@ public final class NodeStatus {
     }
 
     /** Returns the bound resources, or null before the bind. */
-    @Nullable BoundResources bound() {
+    @Nullable
+    BoundResources bound() {
         return bound;
+    }
+
+    /** Returns null before the bind. */
+    @Nullable
+    Scheduler eventLoop() {
+        BoundResources resources = bound;
+        return resources == null ? null : resources.scheduler();
     }
 
     void registered(Registration entry) {
@@ -72,6 +81,15 @@ public final class NodeStatus {
     /** Completes when the node's loop must end. */
     Mono<Void> stopping() {
         return stopping.asMono();
+    }
+
+    /** Fails with the first internal error of a hosted core. */
+    Mono<Void> failure() {
+        return failure.asMono();
+    }
+
+    void fail(Throwable error) {
+        failure.tryEmitError(error);
     }
 
     /**

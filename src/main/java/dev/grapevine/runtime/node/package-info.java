@@ -11,8 +11,6 @@
  *   <li>{@code NodeShutdown} runs the steps of a shutdown, and {@code ShutdownTimeouts} divides the deadline among
  *       them.
  *   <li>{@code BackupWriter} captures the stores on the event loop, and writes them on a lifecycle thread.
- *   <li>{@code DiskConfirmer} has another member log the jobs of a member whose disk has failed, because a copy in
- *       memory does not survive a restart of all members.
  * </ul>
  */
 @NullMarked

@@ -1,4 +1,4 @@
-package dev.grapevine.runtime.node;
+package dev.grapevine.runtime.call;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Member;
@@ -7,6 +7,8 @@ import dev.grapevine.protocol.PresenceIndex;
 import dev.grapevine.protocol.jobs.JobFormat;
 import dev.grapevine.protocol.step.Input.Confirm.What;
 import dev.grapevine.replicated.NotConfirmedException;
+import dev.grapevine.runtime.storage.NodeStorage;
+import dev.grapevine.runtime.store.HostNode;
 import dev.grapevine.runtime.store.StoreView;
 import dev.grapevine.storage.StorageException;
 import java.time.Duration;
@@ -33,7 +35,8 @@ final class DiskConfirmer {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final Duration RETRY = Duration.ofSeconds(1);
 
-    private final NodeComponents node;
+    private final HostNode node;
+    private final NodeStorage storage;
     private final Origin self;
     private final Scheduler eventLoop;
     private final StoreView workers;
@@ -48,18 +51,19 @@ final class DiskConfirmer {
     /** Whether the wait for that answer has ended. */
     private volatile boolean isRefusing;
 
-    DiskConfirmer(NodeComponents node, Origin self, Scheduler eventLoop) {
+    DiskConfirmer(HostNode node, NodeStorage storage, Origin self, Scheduler eventLoop) {
         this.node = node;
+        this.storage = storage;
         this.self = self;
         this.eventLoop = eventLoop;
-        this.workers = node.views().stores().of(JobFormat.WORKERS);
+        this.workers = node.stores().of(JobFormat.WORKERS);
         this.requests = new PresenceIndex<>(JobFormat.WORKERS, REQUESTS, self, Bytes::utf8);
         this.answers = new PresenceIndex<>(JobFormat.WORKERS, ANSWERS, self, Bytes::utf8);
     }
 
     /** Follows the requests and answers until the node stops. */
     Mono<Void> run() {
-        if (node.storage().status().isEmpty()) {
+        if (storage.status().isEmpty()) {
             return Mono.empty();
         }
         return Mono.when(
@@ -87,17 +91,15 @@ final class DiskConfirmer {
 
     /** Waits for as long as the disk fails. */
     private Mono<Void> logged() {
-        return node.storage()
-                .written(TIMEOUT, eventLoop)
-                .then(Mono.defer(
-                        () -> Mono.justOrEmpty(node.storage().logFailure()).<Void>flatMap(Mono::error)))
+        return storage.written(TIMEOUT, eventLoop)
+                .then(Mono.defer(() -> Mono.justOrEmpty(storage.logFailure()).<Void>flatMap(Mono::error)))
                 .subscribeOn(eventLoop)
                 .retryWhen(Retry.from(failures -> failures.concatMap(failure -> Mono.delay(RETRY, eventLoop))));
     }
 
     /** Completes unless the local log has failed and no other member stores the writes so far. One call at a time. */
     Mono<Void> confirm() {
-        Throwable failure = node.storage().logFailure();
+        Throwable failure = storage.logFailure();
         if (failure == null) {
             return Mono.empty();
         }
@@ -120,20 +122,19 @@ final class DiskConfirmer {
 
     /** Emits the other members that have this member's jobs. A request can overtake a write that was lost on its link. */
     private Mono<List<Member>> holders() {
-        List<Member> others = node.views().members().members().stream()
+        List<Member> others = node.membership().members().stream()
                 .filter(member -> !member.origin().equals(self))
                 .toList();
-        return node.views()
-                .confirmations()
-                .await(JobFormat.STORE, present -> present + (node.status().isLeaving() ? 1 : 0), TIMEOUT, What.WRITTEN)
+        return node.confirmations()
+                .await(JobFormat.STORE, present -> present + (node.isLeaving() ? 1 : 0), TIMEOUT, What.WRITTEN)
                 .thenReturn(others)
                 .onErrorResume(NotConfirmedException.class, late -> Mono.just(late.confirmed()));
     }
 
     /** Fails while no sufficient disk is known to work, so that a caller who repeats a job does not add copies of it. Thread-safe. */
     void check() {
-        boolean needsOwnDisk = node.storage().requiresSync();
-        Throwable failure = isRefusing || needsOwnDisk ? node.storage().logFailure() : null;
+        boolean needsOwnDisk = storage.requiresSync();
+        Throwable failure = isRefusing || needsOwnDisk ? storage.logFailure() : null;
         if (failure != null) {
             String reason = needsOwnDisk ? "this member's disk has failed. " : "no member's disk can take it. ";
             throw notStored("The job was not enqueued, because " + reason, failure);
