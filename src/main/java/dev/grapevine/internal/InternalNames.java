@@ -53,10 +53,6 @@ public final class InternalNames {
 
     private InternalNames() {}
 
-    public static boolean isInternal(String name) {
-        return INTERNAL.appliesToStore(name);
-    }
-
     static Set<Trait> traitsOfTopic(String topic) {
         return TOPICS.getOrDefault(topic, topic.startsWith(CACHE_PREFIX) ? CACHE_TOPIC : Set.of());
     }

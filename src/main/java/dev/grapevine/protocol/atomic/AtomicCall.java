@@ -14,8 +14,7 @@ public class AtomicCall {
         Operation READ = (current, wallMillis) -> null;
 
         /** Returns the new value, or null to write nothing. */
-        @Nullable
-        AtomicValue apply(AtomicValue current, long wallMillis);
+        @Nullable AtomicValue apply(AtomicValue current, long wallMillis);
     }
 
     /** The value that a call found, and what its operation returned or threw. */

@@ -146,8 +146,7 @@ final class StoredQueue<T> {
     }
 
     /** Returns null if the job cannot be decoded, which is counted as a rejection. */
-    @Nullable
-    DeadLetter<T> deadLetter(DeadEntry letter) {
+    @Nullable DeadLetter<T> deadLetter(DeadEntry letter) {
         DeadJob<T> job = deadJob(letter);
         try {
             return new DeadLetter<>(

@@ -55,8 +55,7 @@ public record LeaseNode(
     }
 
     /** Returns how long this member lets others claim a lease first in partial-view mode, and null in a full mesh. */
-    @Nullable
-    Duration contentionDelay() {
+    @Nullable Duration contentionDelay() {
         if (!isPartialView.getAsBoolean()) {
             return null;
         }
@@ -76,8 +75,7 @@ public record LeaseNode(
     }
 
     /** Returns null before the bind. */
-    @Nullable
-    Scheduler eventLoop() {
+    @Nullable Scheduler eventLoop() {
         return boundLoop.get();
     }
 

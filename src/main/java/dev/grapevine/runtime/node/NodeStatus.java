@@ -48,14 +48,12 @@ public final class NodeStatus {
     }
 
     /** Returns the bound resources, or null before the bind. */
-    @Nullable
-    BoundResources bound() {
+    @Nullable BoundResources bound() {
         return bound;
     }
 
     /** Returns null before the bind. */
-    @Nullable
-    Scheduler eventLoop() {
+    @Nullable Scheduler eventLoop() {
         BoundResources resources = bound;
         return resources == null ? null : resources.scheduler();
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.spring.console;
 
+import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.internal.Trait;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
@@ -70,14 +71,14 @@ final class IncidentRecorder implements GrapevineObserver {
     public synchronized void memberChanged(Member member, MemberStatus status) {
         failures.remove(member.origin());
         if (status == MemberStatus.SUSPECT || status == MemberStatus.DEAD) {
-            add(failures, member.origin(), new Failure(member, status, clock.instant()), MAX_ENTRIES);
+            BoundedMaps.put(failures, member.origin(), new Failure(member, status, clock.instant()), MAX_ENTRIES);
         }
     }
 
     @Override
     public synchronized void compared(Comparison found) {
         if (found.differsSince() == null) {
-            add(equalSince, List.of(found.map(), found.peer()), since(found), MAX_COMPARISONS);
+            BoundedMaps.put(equalSince, List.of(found.map(), found.peer()), since(found), MAX_COMPARISONS);
         } else {
             equalSince.remove(List.of(found.map(), found.peer()));
         }
@@ -129,14 +130,7 @@ final class IncidentRecorder implements GrapevineObserver {
         List<String> key = List.of(kind, subject);
         Incident before = incidents.remove(key);
         long earlier = before != null && isRecent(before.last) ? before.count : 0;
-        add(incidents, key, new Incident(kind, subject, earlier + count, clock.instant()), MAX_ENTRIES);
-    }
-
-    private static <K, V> void add(Map<K, V> entries, K key, V value, int limit) {
-        entries.put(key, value);
-        if (entries.size() > limit) {
-            entries.remove(entries.keySet().iterator().next());
-        }
+        BoundedMaps.put(incidents, key, new Incident(kind, subject, earlier + count, clock.instant()), MAX_ENTRIES);
     }
 
     private boolean isRecent(Instant time) {

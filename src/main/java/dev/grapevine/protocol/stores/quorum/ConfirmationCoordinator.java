@@ -472,7 +472,7 @@ public final class ConfirmationCoordinator {
         inFlight.put(place, new Query(++lastQuery, now.nanos()));
         Group group = groups.get(TypedValue.name(place.store()));
         AppliedQuery query =
-                new AppliedQuery(place.store(), lastQuery, null, tracker.censusHash(), group == null ? 0 : group.view);
+                new AppliedQuery(place.store(), lastQuery, tracker.censusHash(), group == null ? 0 : group.view);
         out.add(new Effect.Send(place.peer(), Lane.DATA, query));
     }
 
