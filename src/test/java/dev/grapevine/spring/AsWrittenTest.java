@@ -86,6 +86,17 @@ class AsWrittenTest {
     }
 
     @Test
+    void anEmptyGroupKeepsItsDefaults() {
+        try (ConfigurableApplicationContext context =
+                run("GRAPEVINE_CLUSTER=orders", "GRAPEVINE_WORKERS=", "GRAPEVINE_MAPS=")) {
+            GrapevineProperties properties = context.getBean(GrapevineProperties.class);
+
+            assertThat(properties.workers().enabled()).isTrue();
+            assertThat(properties.maps().readyTimeout()).hasMinutes(2);
+        }
+    }
+
+    @Test
     void aTrailingCommaAndQuotesAroundTheSeedsDoNoHarm() {
         try (ConfigurableApplicationContext first = run("GRAPEVINE_CLUSTER=orders")) {
             Grapevine one = first.getBean(Grapevine.class);
