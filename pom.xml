@@ -1067,7 +1067,7 @@
           <doclint>${javadoc.doclint}</doclint>
           <additionalOptions>
             <!-- Mostly internal packages need not document every parameter. -->
-            <additionalOption>-Xdoclint/package:-dev.grapevine.protocol,-dev.grapevine.protocol.*,-dev.grapevine.wire,-dev.grapevine.runtime,-dev.grapevine.transport.*</additionalOption>
+            <additionalOption>-Xdoclint/package:-dev.grapevine.protocol,-dev.grapevine.protocol.*,-dev.grapevine.wire,-dev.grapevine.transport.*</additionalOption>
           </additionalOptions>
           <!-- The packages without API. In the others, internal types are tagged @hidden. PublicApiTest checks the tags and lists. -->
           <excludePackageNames>
@@ -1077,7 +1077,7 @@
             dev.grapevine.protocol.stores.replica, dev.grapevine.protocol.topics, dev.grapevine.protocol.topics.backpressure,
             dev.grapevine.protocol.topics.causal, dev.grapevine.protocol.topics.inbound, dev.grapevine.protocol.topics.outbound,
             dev.grapevine.protocol.topics.replay, dev.grapevine.protocol.topics.stream, dev.grapevine.protocol.writes,
-            dev.grapevine.runtime.call, dev.grapevine.runtime.cluster, dev.grapevine.runtime.ingress, dev.grapevine.runtime.lease,
+            dev.grapevine.runtime, dev.grapevine.runtime.call, dev.grapevine.runtime.cluster, dev.grapevine.runtime.ingress, dev.grapevine.runtime.lease,
             dev.grapevine.runtime.limit,
             dev.grapevine.runtime.link, dev.grapevine.runtime.node, dev.grapevine.runtime.storage, dev.grapevine.runtime.store,
             dev.grapevine.runtime.support, dev.grapevine.runtime.topic, dev.grapevine.simulation.network, dev.grapevine.spring.console,

@@ -17,8 +17,8 @@ import dev.grapevine.runtime.link.AddressSelector;
 import dev.grapevine.runtime.link.LocalSeedRegistry;
 import dev.grapevine.runtime.node.NodeConfig;
 import dev.grapevine.runtime.node.ShutdownTimeouts;
-import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.SyncPolicy;
+import dev.grapevine.storage.log.Disk;
 import dev.grapevine.storage.log.FileDisk;
 import dev.grapevine.tls.Tls;
 import dev.grapevine.transport.LinkLimits;
@@ -517,6 +517,7 @@ public final class GrapevineBuilder {
     /**
      * Stores the replicated state on a custom disk, such as the simulator's, see {@link #storage(Path)}.
      *
+     * @hidden
      * @param disk a disk that no other node uses
      * @param sync when writes are forced to disk
      * @return this builder
@@ -607,6 +608,7 @@ public final class GrapevineBuilder {
     /**
      * Sets the source of the node's clocks, randomness and delivery threads. The default uses those of the system.
      *
+     * @hidden
      * @param environment the environment, which the node does not dispose
      * @return this builder
      */

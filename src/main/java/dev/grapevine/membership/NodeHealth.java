@@ -39,7 +39,7 @@ public record NodeHealth(
     public static final int MAX_DIVERGED = 16;
 
     /** The health of a node without problems, which is the initial state. */
-    public static final NodeHealth GOOD = new NodeHealth(0, false, List.of(), false);
+    public static final NodeHealth GOOD = new NodeHealth(0, false, List.of(), false, List.of(), List.of(), List.of());
 
     /**
      * Validates the score and copies the lists.
@@ -54,17 +54,5 @@ public record NodeHealth(
         diverged = List.copyOf(diverged);
         relayed = List.copyOf(relayed);
         clocksAhead = List.copyOf(clocksAhead);
-    }
-
-    /**
-     * Creates a health value without diverged maps, relayed members or clocks that are ahead.
-     *
-     * @param score see {@link #score()}
-     * @param isolated see {@link #isolated()}
-     * @param flapping see {@link #flapping()}
-     * @param linksFlapping see {@link #linksFlapping()}
-     */
-    public NodeHealth(int score, boolean isolated, List<Member> flapping, boolean linksFlapping) {
-        this(score, isolated, flapping, linksFlapping, List.of(), List.of(), List.of());
     }
 }

@@ -13,17 +13,4 @@ import dev.grapevine.request.RequestException;
  * @param headers the headers of the job; empty if it could not be enqueued
  * @param <T> the job type
  */
-public record DeadLetter<T>(String queue, T value, int attempts, Throwable error, Headers headers) {
-
-    /**
-     * Creates a dead letter without headers.
-     *
-     * @param queue the name of the queue
-     * @param value the job
-     * @param attempts the number of attempts
-     * @param error the failure
-     */
-    public DeadLetter(String queue, T value, int attempts, Throwable error) {
-        this(queue, value, attempts, error, Headers.EMPTY);
-    }
-}
+public record DeadLetter<T>(String queue, T value, int attempts, Throwable error, Headers headers) {}

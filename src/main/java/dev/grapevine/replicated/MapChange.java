@@ -22,17 +22,6 @@ import org.jspecify.annotations.Nullable;
 public record MapChange<K, V>(K key, @Nullable V value, Origin writer, List<V> siblings) {
 
     /**
-     * Creates a change without siblings.
-     *
-     * @param key the key
-     * @param value the value, or null if the key was removed
-     * @param writer the member that wrote or removed it
-     */
-    public MapChange(K key, @Nullable V value, Origin writer) {
-        this(key, value, writer, List.of());
-    }
-
-    /**
      * Returns whether the key was removed.
      *
      * @return true for a removal

@@ -1,5 +1,5 @@
 /**
- * Internal except for {@link dev.grapevine.runtime.Environment}: a node's clocks, randomness and schedulers. The
+ * Internal: a node's clocks, randomness and schedulers. The
  * subpackages contain the Reactor pipelines around the pure protocol cores: the event loop, peer links, publishing and
  * subscriptions.
  *

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /** Checks that all members have the same state, as they must after faults are healed. */
-public final class ConvergenceChecker {
+final class ConvergenceChecker {
 
     private ConvergenceChecker() {}
 
@@ -17,7 +17,7 @@ public final class ConvergenceChecker {
      * @param views each member's state, compared with {@code equals}
      * @return a description of the first two members that differ, or empty if all are equal
      */
-    public static Optional<String> difference(String what, SortedMap<Integer, ?> views) {
+    static Optional<String> difference(String what, SortedMap<Integer, ?> views) {
         if (views.isEmpty()) {
             return Optional.empty();
         }

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  * <p>A subscription may begin anywhere in a publisher's stream. One that predates the stream must receive it from the
  * first message.
  */
-public final class DeliveryChecker {
+final class DeliveryChecker {
 
     private final TreeMap<String, Stream> streams = new TreeMap<>();
     private final TreeMap<String, String> values = new TreeMap<>();
@@ -25,7 +25,7 @@ public final class DeliveryChecker {
      *
      * @param violations receives a description of each violation
      */
-    public DeliveryChecker(Consumer<String> violations) {
+    DeliveryChecker(Consumer<String> violations) {
         this.violations = violations;
     }
 
@@ -38,7 +38,7 @@ public final class DeliveryChecker {
      * @param topic the topic
      * @param publisher identifies one epoch of the publisher
      */
-    public void begins(String topic, String publisher) {
+    void begins(String topic, String publisher) {
         List<String> known = streams.values().stream()
                 .filter(stream -> stream.publisher.equals(publisher) && stream.next > 1)
                 .filter(stream -> !parted.contains(pair(stream.subscriber, publisher)))
@@ -59,7 +59,7 @@ public final class DeliveryChecker {
      * @param subscriber identifies one subscription
      * @param publisher identifies one epoch of the publisher
      */
-    public void parted(String subscriber, String publisher) {
+    void parted(String subscriber, String publisher) {
         parted.add(pair(subscriber, publisher));
         for (Stream stream : streams.values()) {
             boolean concerned = stream.subscriber.equals(subscriber) && stream.publisher.equals(publisher);
@@ -82,7 +82,7 @@ public final class DeliveryChecker {
      * @param sequence the sequence number, starting at 1
      * @param value the message's value
      */
-    public void message(String subscriber, String topic, String publisher, long sequence, String value) {
+    void message(String subscriber, String topic, String publisher, long sequence, String value) {
         Stream stream = stream(subscriber, topic, publisher);
         if (stream.next != 0 && sequence < stream.next) {
             stream.report(stream.seen.get(Math.toIntExact(sequence)) ? "twice" : "out of order", sequence);
@@ -107,7 +107,7 @@ public final class DeliveryChecker {
      * @param from the first missing sequence number
      * @param to the last missing sequence number, inclusive; {@code from - 1} if the size of the gap is unknown
      */
-    public void gap(String subscriber, String topic, String publisher, long from, long to) {
+    void gap(String subscriber, String topic, String publisher, long from, long to) {
         Stream stream = stream(subscriber, topic, publisher);
         if (from > to + 1 || from < 1) {
             violations.accept(stream.name + ": an empty gap from " + from + " to " + to);
@@ -127,7 +127,7 @@ public final class DeliveryChecker {
      * @param publisher identifies one epoch of the publisher
      * @return the sequence number of the last message or gap received; 0 if there was none
      */
-    public long last(String subscriber, String topic, String publisher) {
+    long last(String subscriber, String topic, String publisher) {
         return Math.max(0, stream(subscriber, topic, publisher).next - 1);
     }
 

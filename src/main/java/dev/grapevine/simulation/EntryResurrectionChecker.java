@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A value that a member has seen and then removed or overwritten must not reappear on that member, and must be
  * absent everywhere after convergence. Write each value only once per run, so that it identifies its write.
  */
-public final class EntryResurrectionChecker {
+final class EntryResurrectionChecker {
 
     private final Set<String> written = new HashSet<>();
     private final Map<String, Set<String>> supersededAt = new HashMap<>();
@@ -25,7 +25,7 @@ public final class EntryResurrectionChecker {
      *
      * @param violations receives a description of each violation
      */
-    public EntryResurrectionChecker(Consumer<String> violations) {
+    EntryResurrectionChecker(Consumer<String> violations) {
         this.violations = violations;
     }
 
@@ -39,7 +39,7 @@ public final class EntryResurrectionChecker {
      * @param visible the value that the writer sees beforehand, or null
      * @return a callback to run once the writer has applied the write; do not run it if the writer died first
      */
-    public Runnable writes(String writer, String store, String key, @Nullable String value, @Nullable String visible) {
+    Runnable writes(String writer, String store, String key, @Nullable String value, @Nullable String visible) {
         if (value != null && !written.add(name(store, key, value))) {
             throw new IllegalArgumentException(
                     "The value '" + value + "' was already written: values must be unique within a run");
@@ -61,7 +61,7 @@ public final class EntryResurrectionChecker {
      * @param key the key
      * @param value the value, or null if the key is absent
      */
-    public void sees(String observer, String store, String key, @Nullable String value) {
+    void sees(String observer, String store, String key, @Nullable String value) {
         if (value == null) {
             return;
         }
@@ -81,7 +81,7 @@ public final class EntryResurrectionChecker {
      * @param key the key
      * @param value the emitted value, or null for a removal
      */
-    public void told(String observer, String store, String key, @Nullable String value) {
+    void told(String observer, String store, String key, @Nullable String value) {
         if (value != null && !written.contains(name(store, key, value))) {
             violations.accept(observer + " received " + name(store, key, value) + ", which was never written");
         }
@@ -95,7 +95,7 @@ public final class EntryResurrectionChecker {
      * @param value the value
      * @param running the writers that are still running; the writes of others may have been lost with them
      */
-    public void converged(String store, String key, String value, Collection<String> running) {
+    void converged(String store, String key, String value, Collection<String> running) {
         String name = name(store, key, value);
         for (String writer : running) {
             if (supersededAt.getOrDefault(writer, Set.of()).contains(name)) {

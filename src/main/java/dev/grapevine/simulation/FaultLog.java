@@ -14,18 +14,15 @@ import java.util.function.IntPredicate;
  *
  * <p>It keeps {@value #MAX_LINES} lines and only counts further ones. All causes of removals are kept.
  */
-public final class FaultLog {
+final class FaultLog {
 
     /** The maximum number of lines that are kept. */
-    public static final int MAX_LINES = 10_000;
+    static final int MAX_LINES = 10_000;
 
     private final List<String> lines = new ArrayList<>();
     private final List<Cause> causes = new ArrayList<>();
     private final Map<Integer, List<Cause>> stalls = new HashMap<>();
     private long dropped;
-
-    /** Creates an empty log. */
-    public FaultLog() {}
 
     void note(long nanos, String what) {
         if (lines.size() < MAX_LINES) {
@@ -89,7 +86,7 @@ public final class FaultLog {
      *     long enough, or frames were being lost. A fault between the subject and other members also counts if the
      *     observer had one with the subject too, however brief, or was stalled for over 15 s
      */
-    public boolean explainsRemoval(int observer, int subject, long nanos, Duration grace) {
+    boolean explainsRemoval(int observer, int subject, long nanos, Duration grace) {
         long window = extendedByStalls(grace.toNanos(), observer, nanos);
         // After a pause that outlasts its links, the observer cannot verify the verdicts of others.
         boolean own = window - grace.toNanos() > Duration.ofSeconds(15).toNanos();
@@ -124,7 +121,7 @@ public final class FaultLog {
      *
      * @return an immutable copy
      */
-    public List<String> lines() {
+    List<String> lines() {
         List<String> copy = new ArrayList<>(lines);
         if (dropped > 0) {
             copy.add("and " + dropped + " more");

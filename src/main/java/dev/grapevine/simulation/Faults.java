@@ -486,12 +486,7 @@ public final class Faults {
         return this;
     }
 
-    /**
-     * Returns the log of all faults.
-     *
-     * @return the live log
-     */
-    public FaultLog log() {
+    FaultLog log() {
         return log;
     }
 

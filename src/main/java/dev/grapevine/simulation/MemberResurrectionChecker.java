@@ -14,10 +14,10 @@ import java.util.function.Consumer;
  * <p>An epoch that was declared dead may return only through its own refutation, issued after it was suspected or
  * declared dead. An epoch that has left, or that a later one has superseded, never returns.
  */
-public final class MemberResurrectionChecker {
+final class MemberResurrectionChecker {
 
     /** The default time for which refutations may still be in transit after their epoch has ended. */
-    public static final Duration DEFAULT_TRAVEL = Duration.ofSeconds(60);
+    static final Duration DEFAULT_TRAVEL = Duration.ofSeconds(60);
 
     private final Map<Origin, Long> ended = new HashMap<>();
     private final Map<Origin, Long> accused = new HashMap<>();
@@ -32,7 +32,7 @@ public final class MemberResurrectionChecker {
      * @param travel how long refutations may still arrive after their epoch has ended
      * @param violations receives a description of each violation
      */
-    public MemberResurrectionChecker(Duration travel, Consumer<String> violations) {
+    MemberResurrectionChecker(Duration travel, Consumer<String> violations) {
         this.travel = travel;
         this.violations = violations;
     }
@@ -43,7 +43,7 @@ public final class MemberResurrectionChecker {
      * @param nanos the virtual time
      * @param origin the member and its epoch
      */
-    public void ended(long nanos, Origin origin) {
+    void ended(long nanos, Origin origin) {
         ended.putIfAbsent(origin, nanos);
     }
 
@@ -52,7 +52,7 @@ public final class MemberResurrectionChecker {
      *
      * @param observer identifies one epoch of the observer
      */
-    public void forget(String observer) {
+    void forget(String observer) {
         views.remove(observer);
         epochs.remove(observer);
     }
@@ -65,7 +65,7 @@ public final class MemberResurrectionChecker {
      * @param subject the member
      * @param status the new status
      */
-    public void status(long nanos, String observer, Origin subject, MemberStatus status) {
+    void status(long nanos, String observer, Origin subject, MemberStatus status) {
         Map<Origin, MemberStatus> view = views.computeIfAbsent(observer, name -> new HashMap<>());
         MemberStatus before = view.put(subject, status);
         if (status == MemberStatus.SUSPECT || status == MemberStatus.DEAD) {

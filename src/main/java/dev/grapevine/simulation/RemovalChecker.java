@@ -10,10 +10,10 @@ import java.util.function.Consumer;
  * <p>A cause is an entry in the {@link FaultLog}: the member crashed, it was stalled or partitioned from that observer
  * for at least 3 s, or frames were being lost.
  */
-public final class RemovalChecker {
+final class RemovalChecker {
 
     /** The default time for which a fault still explains a removal after it has ended. */
-    public static final Duration DEFAULT_GRACE = Duration.ofSeconds(30);
+    static final Duration DEFAULT_GRACE = Duration.ofSeconds(30);
 
     private final FaultLog log;
     private final Duration grace;
@@ -26,7 +26,7 @@ public final class RemovalChecker {
      * @param grace how long a fault still explains a removal after it has ended
      * @param violations receives a description of each violation
      */
-    public RemovalChecker(FaultLog log, Duration grace, Consumer<String> violations) {
+    RemovalChecker(FaultLog log, Duration grace, Consumer<String> violations) {
         this.log = log;
         this.grace = grace;
         this.violations = violations;
@@ -41,7 +41,7 @@ public final class RemovalChecker {
      *     one is justified
      * @param status the new status
      */
-    public void status(long nanos, int observer, int subject, MemberStatus status) {
+    void status(long nanos, int observer, int subject, MemberStatus status) {
         if (status == MemberStatus.DEAD && !log.explainsRemoval(observer, subject, nanos, grace)) {
             violations.accept("node " + observer + " declared node " + subject + " dead, but no fault explains it");
         }

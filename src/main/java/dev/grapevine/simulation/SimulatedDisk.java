@@ -2,9 +2,9 @@ package dev.grapevine.simulation;
 
 import dev.grapevine.simulation.network.HostProcess;
 import dev.grapevine.simulation.network.SimulatedHost;
-import dev.grapevine.storage.Disk;
-import dev.grapevine.storage.DiskFile;
 import dev.grapevine.storage.StorageException;
+import dev.grapevine.storage.log.Disk;
+import dev.grapevine.storage.log.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
@@ -31,7 +31,7 @@ import reactor.core.scheduler.Scheduler;
  * loses any subset of the unsynced sectors and directory changes, as chosen by the seed. Lost sectors read as zeros,
  * and a file's length ends up anywhere between its synced and written lengths. Nothing is synced in the background.
  */
-public final class SimulatedDisk implements Disk {
+public final class SimulatedDisk {
 
     /** The unit in which a power cut loses bytes. */
     public static final int SECTOR_BYTES = 512;
@@ -150,8 +150,8 @@ public final class SimulatedDisk implements Disk {
      */
     public SimulatedDisk restore(Map<String, byte[]> files) {
         if (isLocked()) {
-            throw new IllegalStateException(
-                    "Cannot replace the files in " + locate("") + ": they are in use. Crash or stop the member first");
+            throw new IllegalStateException("Cannot replace the files in " + device().locate("")
+                    + ": they are in use. Crash or stop the member first");
         }
         directory.replace(files);
         identity = new byte[0];
@@ -180,96 +180,111 @@ public final class SimulatedDisk implements Disk {
     public SimulatedDisk flipBit(String name, long bit) {
         SimulatedFile file = directory.files().get(name);
         if (file == null || bit < 0 || bit / Byte.SIZE >= file.size()) {
-            throw new IllegalArgumentException("Cannot flip bit " + bit + " of " + locate(name) + ": "
-                    + (file == null ? "the files are " + list() : "it has " + file.size() + " bytes"));
+            throw new IllegalArgumentException("Cannot flip bit " + bit + " of " + device().locate(name) + ": "
+                    + (file == null
+                            ? "the files are " + directory.files().keySet()
+                            : "it has " + file.size() + " bytes"));
         }
         file.flip(bit);
         alterations++;
         return note("flip bit " + bit + " of " + name);
     }
 
-    @Override
-    public String locate(String name) {
-        return "node-" + host.index() + ":/" + name;
+    /**
+     * Returns the side of the disk that a node uses.
+     *
+     * @hidden
+     * @return the device
+     */
+    public Disk device() {
+        return new Device();
     }
 
-    @Override
-    public Scheduler newScheduler() {
-        return new DiskScheduler(host.process().parallel(), this);
-    }
+    private final class Device implements Disk {
 
-    @Override
-    public void lock() {
-        if (isLocked()) {
-            throw new StorageException(
-                    "Cannot lock " + locate("") + ": another node is using this directory. Give each node its own",
-                    null);
+        @Override
+        public String locate(String name) {
+            return "node-" + host.index() + ":/" + name;
         }
-        lockHolder = host.process();
-    }
 
-    @Override
-    public void unlock() {
-        lockHolder = null;
-    }
-
-    @Override
-    public List<String> list() {
-        return List.copyOf(directory.files().keySet());
-    }
-
-    @Override
-    public DiskFile create(String name) throws IOException {
-        beforeChange();
-        DiskFile file = new OpenFile(directory.create(name), true);
-        afterChange();
-        return file;
-    }
-
-    @Override
-    public DiskFile open(String name) throws IOException {
-        return new OpenFile(directory.get(name), false);
-    }
-
-    @Override
-    public void rename(String from, String to) throws IOException {
-        beforeChange();
-        directory.rename(from, to);
-        afterChange();
-    }
-
-    @Override
-    public void delete(String name) {
-        beforeChange();
-        directory.delete(name);
-        afterChange();
-    }
-
-    @Override
-    public void syncDirectory() {
-        beforeChange();
-        directory.sync();
-        afterChange();
-    }
-
-    @Override
-    public byte[] readIdentity() {
-        return identity.clone();
-    }
-
-    @Override
-    public void writeIdentity(byte[] record, boolean isFinal) {
-        abortIfKilled();
-        if (identity.length > 0 || directory.bytes() < capacity) { // overwriting needs no space
-            identity = record.clone();
-            durableIdentity = identity;
+        @Override
+        public Scheduler newScheduler() {
+            return new DiskScheduler(host.process().parallel(), SimulatedDisk.this);
         }
-    }
 
-    @Override
-    public void updateIdentity(byte[] record) {
-        abortIfKilled();
-        identity = identity.length > 0 ? record.clone() : identity;
+        @Override
+        public void lock() {
+            if (isLocked()) {
+                throw new StorageException(
+                        "Cannot lock " + locate("") + ": another node is using this directory. Give each node its own",
+                        null);
+            }
+            lockHolder = host.process();
+        }
+
+        @Override
+        public void unlock() {
+            lockHolder = null;
+        }
+
+        @Override
+        public List<String> list() {
+            return List.copyOf(directory.files().keySet());
+        }
+
+        @Override
+        public DiskFile create(String name) throws IOException {
+            beforeChange();
+            DiskFile file = new OpenFile(directory.create(name), true);
+            afterChange();
+            return file;
+        }
+
+        @Override
+        public DiskFile open(String name) throws IOException {
+            return new OpenFile(directory.get(name), false);
+        }
+
+        @Override
+        public void rename(String from, String to) throws IOException {
+            beforeChange();
+            directory.rename(from, to);
+            afterChange();
+        }
+
+        @Override
+        public void delete(String name) {
+            beforeChange();
+            directory.delete(name);
+            afterChange();
+        }
+
+        @Override
+        public void syncDirectory() {
+            beforeChange();
+            directory.sync();
+            afterChange();
+        }
+
+        @Override
+        public byte[] readIdentity() {
+            return identity.clone();
+        }
+
+        @Override
+        public void writeIdentity(byte[] record, boolean isFinal) {
+            abortIfKilled();
+            if (identity.length > 0 || directory.bytes() < capacity) { // overwriting needs no space
+                identity = record.clone();
+                durableIdentity = identity;
+            }
+        }
+
+        @Override
+        public void updateIdentity(byte[] record) {
+            abortIfKilled();
+            identity = identity.length > 0 ? record.clone() : identity;
+        }
     }
 
     void cutPower() {

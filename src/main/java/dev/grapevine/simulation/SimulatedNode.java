@@ -60,7 +60,7 @@ final class SimulatedNode extends SimulatedMember {
             builder.expectedMembers(config.expectedMembers);
         }
         if (sync != null) {
-            builder.storage(disk, sync);
+            builder.storage(disk.device(), sync);
         }
         // A member that keeps its id needs a higher epoch, which an intact disk guarantees whatever the clock says.
         if (sync == null || disk.alterations() != alterationsBeforeStoredEpoch) {

@@ -12,7 +12,7 @@ import reactor.core.scheduler.Scheduler;
  *
  * <p>Use it only on the thread that runs the simulation.
  */
-public final class SimulatedProcess {
+final class SimulatedProcess {
 
     private final SimulationScheduler scheduler;
     private final String name;
@@ -34,7 +34,7 @@ public final class SimulatedProcess {
      *
      * @return the name
      */
-    public String name() {
+    String name() {
         return name;
     }
 
@@ -43,7 +43,7 @@ public final class SimulatedProcess {
      *
      * @return the scheduler
      */
-    public Scheduler single() {
+    Scheduler single() {
         return new ProcessScheduler(this, scheduler.nextLane());
     }
 
@@ -54,19 +54,19 @@ public final class SimulatedProcess {
      *
      * @return the scheduler
      */
-    public Scheduler parallel() {
+    Scheduler parallel() {
         return new ProcessScheduler(this, ProcessScheduler.LANE_PER_WORKER);
     }
 
     /** Holds back every task that becomes due, until {@link #resume()}. */
-    public void stall() {
+    void stall() {
         if (state == State.RUNNING) {
             state = State.STALLED;
         }
     }
 
     /** Runs the held tasks in the order in which they became due, and later tasks on schedule. */
-    public void resume() {
+    void resume() {
         if (state != State.STALLED) {
             return;
         }
@@ -79,7 +79,7 @@ public final class SimulatedProcess {
     }
 
     /** Permanently discards all tasks. */
-    public void kill() {
+    void kill() {
         state = State.KILLED;
         held.forEach(SimulationTask::dispose);
         held.clear();
@@ -90,7 +90,7 @@ public final class SimulatedProcess {
      *
      * @return true between {@link #stall()} and {@link #resume()}
      */
-    public boolean isStalled() {
+    boolean isStalled() {
         return state == State.STALLED;
     }
 
@@ -99,7 +99,7 @@ public final class SimulatedProcess {
      *
      * @return true after {@link #kill()}
      */
-    public boolean isKilled() {
+    boolean isKilled() {
         return state == State.KILLED;
     }
 

@@ -53,13 +53,8 @@ public final class SimulationScheduler implements Scheduler {
         this.delegate = process("harness").parallel();
     }
 
-    /**
-     * Creates a simulated process, whose threads can be stalled and killed.
-     *
-     * @param name the name used in failure messages
-     * @return the running process
-     */
-    public SimulatedProcess process(String name) {
+    /** Creates a running process, whose threads can be stalled and killed. The name appears in failure messages. */
+    SimulatedProcess process(String name) {
         return new SimulatedProcess(this, name);
     }
 

@@ -1,7 +1,4 @@
-/**
- * Durable state: the sync policy, the status of a node's storage, and the {@link dev.grapevine.storage.Disk} that the
- * simulator replaces.
- */
+/** Durable state: the sync policy, and the status of a node's storage. */
 @NullMarked
 package dev.grapevine.storage;
 

@@ -117,8 +117,22 @@ class PublicApiTest {
 
     /** The indentation tells the type's own tag from that of a member. */
     private static boolean isHidden(JavaClass type) {
+        return source(type).contains(" * @hidden");
+    }
+
+    /** Reads the comment above the first line of a method. */
+    private static boolean isHidden(JavaMember member) {
+        if (!member.getOwner().isTopLevelClass()) {
+            return false;
+        }
+        List<String> above = source(member.getOwner())
+                .subList(0, member.getSourceCodeLocation().getLineNumber());
+        return above.lastIndexOf("     * @hidden") > above.lastIndexOf("");
+    }
+
+    private static List<String> source(JavaClass type) {
         try {
-            return Files.readAllLines(Path.of("src/main/java", file(type))).contains(" * @hidden");
+            return Files.readAllLines(Path.of("src/main/java", file(type)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -172,7 +186,7 @@ class PublicApiTest {
                         type.getSuperclass().stream(), type.getInterfaces().stream(), type.getTypeParameters().stream())
                 .flatMap(types -> types);
         Stream<JavaClass> members = type.getMembers().stream()
-                .filter(member -> isVisible(member.getModifiers()))
+                .filter(member -> isVisible(member.getModifiers()) && !isHidden(member))
                 .flatMap(PublicApiTest::signature);
         return Stream.concat(header.flatMap(part -> part.getAllInvolvedRawTypes().stream()), members)
                 .map(JavaClass::getBaseComponentType);

@@ -215,7 +215,7 @@ final class CallMeter {
     private long bytesStored() {
         for (int member = 0; setup != Setup.IN_MEMORY && member < MEMBERS; member++) {
             SimulatedDisk disk = cluster.disk(member);
-            disk.copy().forEach((file, content) -> fileSizes.put(disk.locate(file), content.length));
+            disk.copy().forEach((file, content) -> fileSizes.put(disk.device().locate(file), content.length));
         }
         return fileSizes.values().stream().mapToLong(Integer::longValue).sum();
     }

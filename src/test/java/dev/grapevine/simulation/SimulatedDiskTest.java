@@ -8,10 +8,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.simulation.network.FrameCarrier;
 import dev.grapevine.simulation.network.SimulatedHost;
-import dev.grapevine.storage.DiskFile;
 import dev.grapevine.storage.StorageException;
+import dev.grapevine.storage.log.DiskFile;
 import dev.grapevine.transport.LinkLimits;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,30 +61,32 @@ class SimulatedDiskTest {
         Set<String> outcomes = new HashSet<>();
         for (int cut = 0; cut < 500; cut++) {
             disk.restore(Map.of("deleted", new byte[1], "old", new byte[1]));
-            disk.create("created").sync();
-            disk.delete("deleted");
-            disk.rename("old", "renamed");
+            disk.device().create("created").sync();
+            disk.device().delete("deleted");
+            disk.device().rename("old", "renamed");
             disk.cutPower();
 
-            assertThat(disk.list())
+            assertThat(disk.device().list())
                     .filteredOn(Set.of("old", "renamed")::contains)
                     .hasSize(1);
-            outcomes.add(disk.list().toString());
+            outcomes.add(disk.device().list().toString());
         }
         assertThat(outcomes).hasSize(8);
     }
 
     @Test
     void aCrashKeepsUnsyncedChangesAndReleasesTheLock() throws IOException {
-        disk.lock();
-        disk.create("log").append(ByteBuffer.wrap(filled(SECTOR, 1)));
-        assertThatThrownBy(disk::lock).isInstanceOf(StorageException.class).hasMessageContaining("node-0:/");
+        disk.device().lock();
+        disk.device().create("log").append(ByteBuffer.wrap(filled(SECTOR, 1)));
+        assertThatThrownBy(disk.device()::lock)
+                .isInstanceOf(StorageException.class)
+                .hasMessageContaining("node-0:/");
         assertThatIllegalStateException().isThrownBy(disk::wipe).withMessageContaining("Crash or stop the member");
 
         host.process().kill();
 
         assertThat(disk.copy().get("log")).isEqualTo(filled(SECTOR, 1));
-        assertThat(disk.wipe().list()).isEmpty();
+        assertThat(disk.wipe().device().list()).isEmpty();
     }
 
     @Test
@@ -104,13 +107,13 @@ class SimulatedDiskTest {
     @Test
     void anAppendToAFullDiskWritesWhatFitsAndFails() throws IOException {
         syncedFile("other", 7);
-        DiskFile file = disk.capacity(10).create("log");
+        DiskFile file = disk.capacity(10).device().create("log");
 
         assertThatIOException()
                 .isThrownBy(() -> file.append(ByteBuffer.allocate(5)))
                 .withMessage("No space left on device");
         assertThat(file.size()).isEqualTo(3);
-        disk.delete("other");
+        disk.device().delete("other");
         file.append(ByteBuffer.allocate(7));
         assertThat(file.size()).isEqualTo(10);
     }
@@ -130,31 +133,39 @@ class SimulatedDiskTest {
                 .withMessageContaining("[log]");
     }
 
+    private void delete(String name) {
+        try {
+            disk.device().delete(name);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     @Test
-    void anInterruptionThatKillsTheProcessEndsTheTaskBetweenTwoCalls() {
+    void anInterruptionThatKillsTheProcessEndsTheTaskBetweenTwoCalls() throws IOException {
         disk.restore(Map.of("a", new byte[0], "b", new byte[0], "c", new byte[0], "d", new byte[0]));
-        Scheduler.Worker worker = disk.newScheduler().createWorker();
+        Scheduler.Worker worker = disk.device().newScheduler().createWorker();
         disk.interruptAfter(2, host.process()::kill);
 
         worker.schedule(() -> {
             try {
-                List.of("a", "b", "c").forEach(disk::delete);
+                List.of("a", "b", "c").forEach(this::delete);
                 ran.add("the rest of the task");
             } finally {
-                disk.delete("d");
+                delete("d");
             }
         });
         worker.schedule(() -> ran.add("the next task"));
         advance(1000);
 
-        assertThat(disk.list()).containsExactly("c", "d");
+        assertThat(disk.device().list()).containsExactly("c", "d");
         assertThat(ran).isEmpty();
     }
 
     @Test
     void aWorkersTasksTakeTimeOneAfterAnotherAndWaitForTheEndOfAStall() {
         Scheduler.Worker worker =
-                disk.latency(Duration.ofMillis(100)).newScheduler().createWorker();
+                disk.latency(Duration.ofMillis(100)).device().newScheduler().createWorker();
         worker.schedule(() -> ran.add("delayed"), 10, TimeUnit.MILLISECONDS);
         worker.schedule(() -> ran.add("first"));
         worker.schedule(() -> ran.add("cancelled")).dispose();
@@ -182,10 +193,10 @@ class SimulatedDiskTest {
     }
 
     private DiskFile syncedFile(String name, int length) throws IOException {
-        DiskFile file = disk.create(name);
+        DiskFile file = disk.device().create(name);
         file.append(ByteBuffer.wrap(filled(length, 1)));
         file.sync();
-        disk.syncDirectory();
+        disk.device().syncDirectory();
         return file;
     }
 

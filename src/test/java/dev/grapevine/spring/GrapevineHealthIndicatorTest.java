@@ -74,7 +74,8 @@ class GrapevineHealthIndicatorTest {
     @Test
     void whoIsIsolatedAndWhoFlapsIsTold() {
         grapevine.in(JoinState.ISOLATED);
-        grapevine.health = new NodeHealth(8, true, List.of(FakeGrapevine.member(2, "other")), true);
+        grapevine.health = new NodeHealth(
+                8, true, List.of(FakeGrapevine.member(2, "other")), true, List.of(), List.of(), List.of());
 
         assertThat(health().getStatus()).isEqualTo(Status.UP);
         assertThat(health.getDetails())

@@ -1,6 +1,8 @@
 package dev.grapevine.storage;
 
 import dev.grapevine.Await;
+import dev.grapevine.storage.log.Disk;
+import dev.grapevine.storage.log.DiskFile;
 import dev.grapevine.storage.log.FileDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -7,6 +7,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.Platform;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.runtime.Environment;
+import dev.grapevine.storage.log.Disk;
 import dev.grapevine.storage.log.FileDisk;
 import java.io.IOException;
 import java.lang.reflect.Proxy;

@@ -129,7 +129,7 @@ final class JobSource<T> extends BaseSubscriber<T> implements JobCall.Listener<T
     }
 
     private void reject(T value, RuntimeException error) {
-        DeadLetter<T> letter = new DeadLetter<>(queue.name(), value, 0, error);
+        DeadLetter<T> letter = new DeadLetter<>(queue.name(), value, 0, error, Headers.EMPTY);
         queue.state.giveUp(letter);
         queue.context.observer().jobEnded(queue.name(), CallOutcome.NO_RESPONDER, 0);
         emit(letter);

@@ -1,6 +1,6 @@
 package dev.grapevine.runtime.storage;
 
-import dev.grapevine.storage.Disk;
+import dev.grapevine.storage.log.Disk;
 import dev.grapevine.storage.log.SnapshotWriter;
 import dev.grapevine.storage.log.StateDirectory;
 import java.util.function.Consumer;

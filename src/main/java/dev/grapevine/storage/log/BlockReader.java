@@ -1,6 +1,5 @@
 package dev.grapevine.storage.log;
 
-import dev.grapevine.storage.DiskFile;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

@@ -2,7 +2,6 @@ package dev.grapevine.storage.log;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.internal.Varints;
-import dev.grapevine.storage.DiskFile;
 import dev.grapevine.storage.StorageException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -1,6 +1,5 @@
 package dev.grapevine.storage.log;
 
-import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;

@@ -1,7 +1,5 @@
 package dev.grapevine.storage.log;
 
-import dev.grapevine.storage.Disk;
-import dev.grapevine.storage.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -7,7 +7,6 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.DirectoryId;
 import dev.grapevine.protocol.step.JournalEntry;
 import dev.grapevine.protocol.step.StoredState;
-import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.StorageException;
 import dev.grapevine.storage.SyncPolicy;
 import dev.grapevine.storage.log.FileHeader.LogEnd;

@@ -78,7 +78,9 @@ class HealthCoreTest {
         settle();
         score = 0;
         settle();
-        assertThat(told).containsExactly(new NodeHealth(3, false, List.of(), false), NodeHealth.GOOD);
+        assertThat(told)
+                .containsExactly(
+                        new NodeHealth(3, false, List.of(), false, List.of(), List.of(), List.of()), NodeHealth.GOOD);
     }
 
     @Test
@@ -106,7 +108,8 @@ class HealthCoreTest {
         flap(one, 4);
         assertThat(told).isEmpty();
         flap(one, 1);
-        assertThat(told).containsExactly(new NodeHealth(0, false, List.of(one), false));
+        assertThat(told)
+                .containsExactly(new NodeHealth(0, false, List.of(one), false, List.of(), List.of(), List.of()));
     }
 
     @Test
@@ -146,7 +149,9 @@ class HealthCoreTest {
             stands(member(1, life), MemberStatus.DEAD);
         }
         stands(member(1, 6), MemberStatus.ALIVE);
-        assertThat(told).last().isEqualTo(new NodeHealth(0, false, List.of(member(1, 6)), false));
+        assertThat(told)
+                .last()
+                .isEqualTo(new NodeHealth(0, false, List.of(member(1, 6)), false, List.of(), List.of(), List.of()));
     }
 
     @Test
@@ -161,7 +166,8 @@ class HealthCoreTest {
         lose(one, LinkLoss.LOCAL, 9);
         assertThat(told).isEmpty();
         lose(one, LinkLoss.LOST, 5);
-        assertThat(told).containsExactly(new NodeHealth(0, false, List.of(one), false));
+        assertThat(told)
+                .containsExactly(new NodeHealth(0, false, List.of(one), false, List.of(), List.of(), List.of()));
     }
 
     @Test
@@ -170,7 +176,9 @@ class HealthCoreTest {
         lose(one, LinkLoss.SILENT, 5);
         assertThat(told).last().extracting(NodeHealth::linksFlapping).isEqualTo(false);
         lose(member(2, 1), LinkLoss.SILENT, 5);
-        assertThat(told).last().isEqualTo(new NodeHealth(0, false, List.of(one, member(2, 1)), true));
+        assertThat(told)
+                .last()
+                .isEqualTo(new NodeHealth(0, false, List.of(one, member(2, 1)), true, List.of(), List.of(), List.of()));
     }
 
     @Test

@@ -75,7 +75,11 @@ public final class Fixture {
                 d.transferTimeout(),
                 d.maxDrift(),
                 cloudDots,
-                maxStores);
+                maxStores,
+                d.handOverTimeout(),
+                d.readyTimeout(),
+                d.readyGracePeriod(),
+                d.readyWhenRefused());
     }
 
     public void pass(Duration time) {

@@ -15,7 +15,15 @@ public class HealthTckTest extends ViewTck<NodeHealth> {
         return fed(
                 views.health().changes(delivery),
                 elements,
-                n -> views.health().set(new NodeHealth((int) (n % NodeHealth.MAX_SCORE), false, List.of(), false)),
+                n -> views.health()
+                        .set(new NodeHealth(
+                                (int) (n % NodeHealth.MAX_SCORE),
+                                false,
+                                List.of(),
+                                false,
+                                List.of(),
+                                List.of(),
+                                List.of())),
                 views::complete);
     }
 }

@@ -4,7 +4,6 @@ import static dev.grapevine.storage.log.History.BATCHES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.protocol.step.DirectoryId;
-import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.InterceptedDisk;
 import dev.grapevine.storage.SyncPolicy;
 import java.io.IOException;

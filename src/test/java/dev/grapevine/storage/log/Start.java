@@ -3,7 +3,6 @@ package dev.grapevine.storage.log;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.StoredState;
-import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.SyncPolicy;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,6 @@
-package dev.grapevine.storage;
+package dev.grapevine.storage.log;
 
+import dev.grapevine.storage.StorageException;
 import java.io.IOException;
 import java.util.List;
 import reactor.core.scheduler.Scheduler;

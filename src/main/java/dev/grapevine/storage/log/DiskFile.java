@@ -1,4 +1,4 @@
-package dev.grapevine.storage;
+package dev.grapevine.storage.log;
 
 import java.io.Closeable;
 import java.io.IOException;
