@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Address;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.RejectReason;
@@ -119,8 +120,10 @@ class OldPeerTest {
         }
 
         @Override
-        public @Nullable DialFailure judge(Hello remote, boolean dialled) {
-            return remote.minVersion() > OLD_VERSION ? DialFailure.WRONG_VERSION : delegate.judge(remote, dialled);
+        public @Nullable DialFailure judge(Hello remote, Bytes extension, boolean dialled) {
+            return remote.minVersion() > OLD_VERSION
+                    ? DialFailure.WRONG_VERSION
+                    : delegate.judge(remote, Bytes.EMPTY, dialled);
         }
 
         @Override

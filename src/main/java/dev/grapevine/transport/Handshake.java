@@ -22,15 +22,6 @@ public interface Handshake {
     Hello hello();
 
     /**
-     * Decides whether to admit a peer.
-     *
-     * @param remote the peer's hello, already validated against the limits of the wire format
-     * @param dialled whether this side opened the connection
-     * @return null to admit the peer, or the reason for refusing it, which is sent to the peer
-     */
-    @Nullable DialFailure judge(Hello remote, boolean dialled);
-
-    /**
      * Returns the opaque bytes that the transport sends at the end of the local hello. They keep deployments with the
      * same cluster name apart; without them, peers are admitted by that name alone. They also carry the uptime, without
      * which a member that starts while cut off misses the messages of that time.
@@ -51,12 +42,10 @@ public interface Handshake {
      * @param dialled whether this side opened the connection
      * @return null to admit the peer, or the reason for refusing it, which is sent to the peer
      */
-    default @Nullable DialFailure judge(Hello remote, Bytes extension, boolean dialled) {
-        return judge(remote, dialled);
-    }
+    @Nullable DialFailure judge(Hello remote, Bytes extension, boolean dialled);
 
     /**
-     * Reports that a peer has passed {@link #judge(Hello, Bytes, boolean)} and the transport's own checks.
+     * Reports that a peer has passed {@link #judge} and the transport's own checks.
      *
      * @param extension the bytes that followed the peer's hello
      */

@@ -1,5 +1,6 @@
 package dev.grapevine.simulation;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
@@ -193,7 +194,7 @@ final class CoreNode extends SimulatedMember implements Acceptor {
     }
 
     @Override
-    public @Nullable DialFailure judge(Hello remote, boolean dialled) {
+    public @Nullable DialFailure judge(Hello remote, Bytes extension, boolean dialled) {
         DialFailure refusal = core().refusalOf(remote.member());
         if (refusal != null) {
             return refusal;

@@ -2,6 +2,7 @@ package dev.grapevine.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
@@ -399,7 +400,7 @@ class SimulatedNetworkTest {
         }
 
         @Override
-        public @Nullable DialFailure judge(Hello remote, boolean dialled) {
+        public @Nullable DialFailure judge(Hello remote, Bytes extension, boolean dialled) {
             return verdict;
         }
 

@@ -150,8 +150,8 @@ final class SimulatedSite {
         }
 
         @Override
-        public @Nullable DialFailure judge(Hello remote, boolean dialled) {
-            return delegate.judge(remote, dialled);
+        public @Nullable DialFailure judge(Hello remote, Bytes extension, boolean dialled) {
+            return delegate.judge(remote, Bytes.EMPTY, dialled);
         }
 
         @Override
@@ -177,11 +177,6 @@ final class SimulatedSite {
         @Override
         public Bytes extension(@Nullable Address dialled) {
             return delegate.extension(dialledAs.get(dialled));
-        }
-
-        @Override
-        public @Nullable DialFailure judge(Hello remote, boolean dialled) {
-            return delegate.judge(remote, dialled);
         }
 
         @Override

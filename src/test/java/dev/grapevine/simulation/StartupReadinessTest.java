@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.protocol.step.DialFailure;
@@ -293,7 +294,7 @@ class StartupReadinessTest {
 
     private record Refusing(DialFailure cause) implements Acceptor {
         @Override
-        public DialFailure judge(Hello remote, boolean dialled) {
+        public DialFailure judge(Hello remote, Bytes extension, boolean dialled) {
             return cause;
         }
 

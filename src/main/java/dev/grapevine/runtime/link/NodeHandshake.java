@@ -119,11 +119,6 @@ public final class NodeHandshake implements Handshake {
     }
 
     @Override
-    public @Nullable DialFailure judge(Hello remote, boolean dialled) {
-        return judge(remote, Bytes.EMPTY, dialled);
-    }
-
-    @Override
     public @Nullable DialFailure judge(Hello remote, Bytes extension, boolean dialled) {
         DialFailure failure = check(remote, extension, dialled);
         if (failure == DialFailure.DUPLICATE && !dialled) {

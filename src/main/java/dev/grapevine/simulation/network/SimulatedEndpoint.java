@@ -80,11 +80,6 @@ final class SimulatedEndpoint implements Endpoint, Acceptor {
     }
 
     @Override
-    public @Nullable DialFailure judge(Hello remote, boolean dialled) {
-        return handshake.judge(remote, dialled);
-    }
-
-    @Override
     public @Nullable DialFailure judge(Hello remote, Bytes extension, boolean dialled) {
         return handshake.judge(remote, extension, dialled);
     }

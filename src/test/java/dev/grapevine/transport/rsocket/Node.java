@@ -131,7 +131,7 @@ final class Node implements Handshake, AutoCloseable {
     }
 
     @Override
-    public @Nullable DialFailure judge(Hello remote, boolean dialled) {
+    public @Nullable DialFailure judge(Hello remote, Bytes extension, boolean dialled) {
         if (!remote.cluster().equals(cluster)) {
             return DialFailure.FOREIGN_CLUSTER;
         }
