@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.process.MemberProcess.Told;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -24,9 +23,7 @@ final class RollingAccounts {
                 .filter(told -> told.what().startsWith(question))
                 .count();
         member.say(question);
-        return Arrays.stream(member.awaitNews(question + " ", (int) before).split(" "))
-                .map(pair -> pair.split("="))
-                .collect(Collectors.toMap(pair -> pair[0], pair -> Long.parseLong(pair[1])));
+        return RollingMember.parse(member.awaitNews(question + " ", (int) before));
     }
 
     /** Waits until all of these have come at least this far. */

@@ -9,6 +9,8 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.replicated.AtomicMap;
+import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.tls.Tls;
 import dev.grapevine.tls.TlsStatus;
@@ -59,6 +61,15 @@ final class RollingMember {
 
     static final String ENTRIES = "entries:";
 
+    /** Followed by a member's name, how many of its updates the atomic map holds. Only members with storage update it. */
+    static final String UPDATES = "updates:";
+
+    /** The property of the storage directory of one of three expected members; without it there is no storage. */
+    static final String DIRECTORY = "process.directory";
+
+    /** How many files of its storage directory were damaged. */
+    static final String DAMAGED = "damaged";
+
     /** How often something came in the wrong order, twice or changed. */
     static final String WRONG = "wrong";
 
@@ -107,6 +118,7 @@ final class RollingMember {
     /** 1 if it reports no isolation, flapping or divergence, else 0. */
     static final String HEALTHY = "healthy";
 
+    private static final boolean HAS_STORAGE = System.getProperty(DIRECTORY) != null;
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final Duration PERIOD = Duration.ofMillis(50);
     private static final int LARGE_EVERY = 10;
@@ -152,10 +164,17 @@ final class RollingMember {
         if (folder != null) {
             secure(builder, Path.of(folder));
         }
+        if (HAS_STORAGE) {
+            builder.storage(Path.of(System.getProperty(DIRECTORY))).expectedMembers(3);
+        }
         Grapevine node = builder.build();
         node.membership().subscribe(event -> tell(event.type().toString(), event.member()));
         RollingMember member = new RollingMember(node, seen);
         node.start().block(PATIENCE);
+        seen.isLoading = false;
+        if (HAS_STORAGE) {
+            node.ready().block(PATIENCE);
+        }
         node.counter(LIVES).add(1).block(PATIENCE);
         member.map.put("first of " + args[0], LARGE).block(PATIENCE);
         member.run();
@@ -171,9 +190,12 @@ final class RollingMember {
         private final Map<String, Long> rejected = new ConcurrentSkipListMap<>();
         private int links;
 
+        /** Peers dial a known address while its new member still loads its directory, and are told to retry. */
+        private volatile boolean isLoading = HAS_STORAGE;
+
         @Override
         public void rejected(RejectReason reason, String detail) {
-            if (reason != RejectReason.DUPLICATE_LINK) {
+            if (reason != RejectReason.DUPLICATE_LINK && !(isLoading && reason == RejectReason.NOT_READY)) {
                 rejected.merge(REJECTED + ":" + reason, 1L, Long::sum);
             }
         }
@@ -240,8 +262,7 @@ final class RollingMember {
     }
 
     private void answer(String question, Map<String, Long> account) {
-        String pairs = account.entrySet().stream().map(Object::toString).collect(Collectors.joining(" "));
-        tell(question + " " + pairs, node.self());
+        tell(question + " " + format(account), node.self());
     }
 
     private Publisher<Void> publishAndWrite(long number) {
@@ -251,7 +272,8 @@ final class RollingMember {
                         small.publish("" + number, Priority.CRITICAL),
                         causal.publish(number + causes()),
                         map.put(key + number, "written by " + key),
-                        map.put("latest", key + number))
+                        map.put("latest", key + number),
+                        HAS_STORAGE ? countUpdate() : Mono.<Void>empty())
                 .then();
         // A removal waits for the initial sync, which would stall the rounds of a refused member.
         Mono<Void> remove = map.remove(key + (number - 1));
@@ -259,6 +281,31 @@ final class RollingMember {
         return number % LARGE_EVERY != 0
                 ? now
                 : now.then(large.publish(number / LARGE_EVERY + LARGE)).then(removal);
+    }
+
+    /** All members contend for one key, whose value has a word for each member that has updated it. */
+    private Mono<Void> countUpdate() {
+        return atomicMap()
+                .update(UPDATES, value -> {
+                    Map<String, Long> counts = value == null ? new TreeMap<>() : parse(value);
+                    counts.merge(UPDATES + node.self().name(), 1L, Long::sum);
+                    return format(counts);
+                })
+                .then();
+    }
+
+    private AtomicMap<String, String> atomicMap() {
+        return node.atomicMap("updated", Codecs.utf8(), Replicas.majority());
+    }
+
+    private static String format(Map<String, Long> account) {
+        return account.entrySet().stream().map(Object::toString).collect(Collectors.joining(" "));
+    }
+
+    static Map<String, Long> parse(String account) {
+        return Arrays.stream(account.split(" "))
+                .map(pair -> pair.split("="))
+                .collect(Collectors.toMap(pair -> pair[0], pair -> Long.parseLong(pair[1]), Long::sum, TreeMap::new));
     }
 
     /** What this member has been given of the causal topic, which nobody may be given later than what it says now. */
@@ -326,7 +373,7 @@ final class RollingMember {
     private Map<String, Long> published() {
         Member self = node.self();
         Origin origin = self.origin();
-        return new TreeMap<>(Map.of(
+        Map<String, Long> published = new TreeMap<>(Map.of(
                 stream("small", Priority.NORMAL, origin),
                 round,
                 stream("small", Priority.CRITICAL, origin),
@@ -337,6 +384,10 @@ final class RollingMember {
                 round / LARGE_EVERY,
                 ENTRIES + self.name(),
                 round - round / LARGE_EVERY));
+        if (HAS_STORAGE && round > 0) {
+            published.put(UPDATES + self.name(), round);
+        }
+        return published;
     }
 
     private Map<String, Long> account() {
@@ -351,6 +402,15 @@ final class RollingMember {
         account.put(HEALTHY, isHealthy() ? 1L : 0L);
         if (System.getProperty(TLS) != null) {
             account.putAll(links());
+        }
+        if (HAS_STORAGE) {
+            atomicMap()
+                    .get(UPDATES)
+                    .map(RollingMember::parse)
+                    .blockOptional(PATIENCE)
+                    .ifPresent(account::putAll);
+            account.put(DAMAGED, (long)
+                    node.currentStorage().orElseThrow().damagedFiles().size());
         }
         account.put(WRONG, wrong.sum());
         account.putAll(missed);
