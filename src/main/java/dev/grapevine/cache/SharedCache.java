@@ -60,6 +60,10 @@ public final class SharedCache<K> {
     private static final Duration MIN_TIMEOUT = Duration.ofMillis(1);
 
     private final Grapevine grapevine;
+
+    /** A mocked node reports no real state, and its publishers never complete. */
+    private final boolean isMock;
+
     private final Scheduler scheduler;
     private final String name;
     private final Codec<K> codec;
@@ -94,6 +98,8 @@ public final class SharedCache<K> {
             Map<String, SharedCache<?>> registered,
             LongSupplier numbers) {
         this.grapevine = grapevine;
+        @Nullable JoinState state = grapevine.currentState();
+        this.isMock = Stream.of(JoinState.values()).noneMatch(known -> known == state);
         this.scheduler = scheduler;
         this.clearedAt = now();
         this.name = name;
@@ -331,18 +337,12 @@ public final class SharedCache<K> {
     }
 
     private boolean isStopped() {
-        return isMocked() || grapevine.currentState() == JoinState.STOPPED;
-    }
-
-    /** Detects a mocked node, which returns no real state and whose publishers never complete. */
-    private boolean isMocked() {
-        @Nullable JoinState state = grapevine.currentState();
-        return Stream.of(JoinState.values()).noneMatch(known -> known == state);
+        return isMock || grapevine.currentState() == JoinState.STOPPED;
     }
 
     /** Subscribes to remote evictions and membership events until the node stops, unless already subscribed. */
     synchronized void follow() {
-        if (subscription.isDisposed() && !isMocked()) {
+        if (subscription.isDisposed() && !isMock) {
             membership = new MembershipTracker();
             subscription = Mono.when(
                             topic.with(SubscriberOptions.defaults().withOwnMessages(false))

@@ -172,11 +172,6 @@ public sealed interface AntiEntropyFrame extends Frame
      * @param view the hash of the members that the sender asks for a read lease; 0 if it asks for none
      */
     record AppliedQuery(String store, long number, long census, long view) implements AntiEntropyFrame {
-        /** Creates a query. The third argument is ignored. */
-        public AppliedQuery(String store, long number, @Nullable Void none, long census, long view) {
-            this(store, number, census, view);
-        }
-
         @Override
         public int size() {
             return (view != 0 ? 64 : census != 0 ? 56 : 48) + SizeBounds.text(store);

@@ -205,7 +205,7 @@ final class TaskRunner {
 
     /**
      * A changed schedule is recorded, so that an outage before its first run is caught up on. The old version may record
-     * its own again during the deploy. A delay needs only the end of the last run, which 0.6.0 does not record.
+     * its own again during the deploy. A delay needs only the end of the last run, which a stored record may lack.
      */
     private boolean mustReplan(TaskRecord last) {
         if (plan.schedule().countsFromEnd()) {
