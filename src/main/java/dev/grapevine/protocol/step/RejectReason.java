@@ -27,8 +27,6 @@ public enum RejectReason {
     UNKNOWN_FRAME,
     /** The peer sent a frame that it is not entitled to send, such as another member's messages. */
     FORGED_ORIGIN,
-    /** A frame was ignored because it refers to a member that is not in this node's view. */
-    UNKNOWN_MEMBER,
     /** A membership update violated the protocol rules. */
     INVALID_RUMOR,
     /** A member's metadata did not match its known digest. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Presents entries as one map although a key may be stored in several places: in the stores with and without a TTL
- * after a deploy has added or removed one, or in a non-canonical encoding written by 0.2.0. Such values count as
+ * after a deploy has added or removed one, or in a stored, non-canonical encoding. Such values count as
  * concurrent writes of the key.
  *
  * <p>Usually there are none, and the result is the store's own tree. Guarded by its {@link StoreView}.

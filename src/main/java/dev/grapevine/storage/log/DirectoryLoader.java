@@ -172,7 +172,7 @@ final class DirectoryLoader {
         }
     }
 
-    /** Release 0.3.0 does not mark its files, but every run takes an epoch above those that it has loaded. */
+    /** Files of format 1 may lack a mark, but every run takes an epoch above those that it has loaded. */
     private void checkContinuesBackup(FileName name, FileHeader header, @Nullable Origin previousWriter) {
         FileName previous = files.lowerKey(name);
         if (previous != null

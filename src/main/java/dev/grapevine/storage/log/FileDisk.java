@@ -53,7 +53,7 @@ public final class FileDisk implements Disk {
         createDirectory(directory);
         List<String> names = list();
         lock.set(DirectoryLock.acquire(directory));
-        for (String name : names) { // release 0.3.0 did not share its files
+        for (String name : names) { // an existing directory may have unshared files
             if (FileName.parse(name) != null) {
                 FileModes.share(directory.resolve(name), FileModes.GROUP_READ_WRITE);
             }
