@@ -124,7 +124,7 @@ final class RequestHandler {
         } else if (stream != null && stream.isOpen() && neighbour != null) { // else another neighbour may know
             StreamState state = stream.state(neighbour.start(stream));
             out.add(new Effect.Send(from, stream.lane(), new StreamDigest(List.of(state))));
-        } else if (stream == null && topology.cluster().peers().isLinked(from)) {
+        } else if (stream == null) {
             out.add(new Effect.Send(from, Lane.CONTROL, new UnknownStream(query.origin(), query.topic())));
         }
     }
