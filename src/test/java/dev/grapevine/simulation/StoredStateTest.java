@@ -8,6 +8,7 @@ import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.storage.StorageException;
 import dev.grapevine.storage.SyncPolicy;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -203,10 +204,10 @@ class StoredStateTest {
     }
 
     @Test
-    void aStartOnADiskThatIsInUseFailsTheSimulation() {
+    void aStartOnADiskThatIsInUseFailsTheSimulation() throws IOException {
         SimulatedCluster cluster =
                 SimulatedCluster.builder().storage(SyncPolicy.ALWAYS).start();
-        cluster.disk(1).lock();
+        cluster.disk(1).device().lock();
 
         assertThatThrownBy(() -> cluster.awaitMembership(LIMIT))
                 .isInstanceOf(SimulationFailure.class)
