@@ -59,6 +59,21 @@ class ManualExamplesTest {
     }
 
     @Test
+    void anUnknownImportHidesNoOtherErrorAndAWarningIsNoError() throws IOException {
+        String page = """
+                ```java
+                import dev.grapevine.Missing;
+                new Date(2026, 1, 1);
+                grapevine.begin();
+                ```
+                """;
+
+        assertThat(COMPILER.errors(page, MANUAL.commonContext()))
+                .satisfiesExactly(error -> assertThat(error).contains("class Missing"), error -> assertThat(error)
+                        .contains("method begin()"));
+    }
+
+    @Test
     void aPublisherThatIsReturnedOrSubscribedLaterIsNotDropped() throws IOException {
         String page = """
                 ```java
