@@ -8,13 +8,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The milliseconds that a fault may add to a call between healthy members: the table's slowest call in a cluster where
- * they are a majority, and half as much again, because the table has medians.
+ * The milliseconds that a fault may add to a call between healthy members: the latest release's slowest call in a
+ * cluster where they are a majority, and half as much again, because the table has medians.
  */
 @NullMarked
 public final class CostBounds {
 
     private static final CostTable TABLE = read();
+
+    /** Not today's code, because other bounds change the course of every plan of the swarm. */
+    private static final String RELEASE = TABLE.latestRelease();
 
     private CostBounds() {}
 
@@ -45,8 +48,7 @@ public final class CostBounds {
         return Stream.of(Topology.values())
                         .filter(topology -> topology.members > 2)
                         .flatMap(topology -> Stream.of(faults).map(fault -> new Scenario(topology, fault)))
-                        .mapToLong(
-                                scenario -> TABLE.row(scenario, CostTable.MAIN).getOrDefault(slowest, 0L))
+                        .mapToLong(scenario -> TABLE.row(scenario, RELEASE).getOrDefault(slowest, 0L))
                         .max()
                         .orElseThrow()
                 * 3

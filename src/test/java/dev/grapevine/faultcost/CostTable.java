@@ -98,6 +98,11 @@ final class CostTable {
         return rows.getOrDefault(scenario, Map.of());
     }
 
+    String latestRelease() {
+        List<String> versions = List.copyOf(versions(Scenario.all().get(0)).keySet());
+        return versions.get(versions.indexOf(MAIN) - 1);
+    }
+
     /** Returns no figures if the version has no row. */
     Map<Figure, Long> row(Scenario scenario, String version) {
         return versions(scenario).getOrDefault(version, Map.of());

@@ -71,6 +71,12 @@ class CostTableTest {
     }
 
     @Test
+    void everyScenarioIsRecordedForTheLatestRelease() {
+        assertThat(Scenario.all())
+                .allSatisfy(scenario -> assertThat(table.versions(scenario)).containsKey(table.latestRelease()));
+    }
+
+    @Test
     void noRecordedFigureIsWorseWithoutAReason() {
         assertThat(everywhere(scenario -> Regression.unexplained(table, scenario, table.row(scenario, CostTable.MAIN))))
                 .isEmpty();

@@ -43,8 +43,7 @@ class FaultCostProcessTest {
                         : scenario.topology() == Topology.THREE && scenario.fault().reach == Fault.Reach.BLIP)
                 .toList();
         CostTable recorded = CostTable.read();
-        List<String> versions = List.copyOf(recorded.versions(scenarios.get(0)).keySet());
-        String release = versions.get(versions.indexOf(CostTable.MAIN) - 1);
+        String release = recorded.latestRelease();
 
         CostTable measured = Measurement.run(release, jar, scenarios);
 
