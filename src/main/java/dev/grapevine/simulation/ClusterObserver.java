@@ -42,11 +42,7 @@ final class ClusterObserver implements GrapevineObserver {
 
     @Override
     public void initialSyncChanged(InitialSync sync) {
-        trace.accept(
-                "filling",
-                "Filling[stage="
-                        + sync.stage().name().replace("SYNCING", "FILLING").replace("COMPLETE", "FILLED") + ", missing="
-                        + sync.missing() + ", entries=" + sync.entries() + ", expected=" + sync.expected() + "]");
+        trace.accept("initial sync", sync.toString());
     }
 
     @Override

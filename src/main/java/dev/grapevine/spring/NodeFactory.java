@@ -118,8 +118,7 @@ final class NodeFactory {
         }
         AddressValidator.checkSeeds(hosts);
         PropertyValidator.valid(SEEDS, seeds.size() + " seeds", () -> builder.seeds(hosts));
-        @Nullable
-        SeedProvider provider = services.isEmpty() ? own : new ServiceSeeds(registry(services), services, own);
+        @Nullable SeedProvider provider = services.isEmpty() ? own : new ServiceSeeds(registry(services), services, own);
         if (provider != null) {
             builder.seedProvider(provider);
         }

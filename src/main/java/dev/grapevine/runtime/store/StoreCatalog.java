@@ -61,8 +61,7 @@ public final class StoreCatalog {
         bytes.addAndGet(weight - (before == null ? 0 : before.bytes));
     }
 
-    @Nullable
-    StoreStats get(String store) {
+    @Nullable StoreStats get(String store) {
         return stores.get(store);
     }
 

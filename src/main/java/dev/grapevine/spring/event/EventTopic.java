@@ -52,8 +52,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
          *
          * @return an action that calls the listeners, or null if the event's name is unknown
          */
-        @Nullable
-        Runnable read(EventFrame event, Origin publisher);
+        @Nullable Runnable read(EventFrame event, Origin publisher);
     }
 
     /** The reader of an application that uses no such events. The topic is then never opened. */

@@ -54,8 +54,7 @@ public class GrapevineHandlersAutoConfiguration {
     @Bean
     @Lazy
     @ConditionalOnMissingBean
-    @Nullable
-    Leases grapevineLeases(
+    @Nullable Leases grapevineLeases(
             ManagedNode node,
             GrapevineProperties properties,
             ObjectProvider<GrapevineConnectionDetails> connection,

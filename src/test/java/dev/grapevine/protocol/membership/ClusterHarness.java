@@ -95,8 +95,7 @@ final class ClusterHarness {
         private final Deque<Runnable> inbox = new ArrayDeque<>();
         private final Deque<Runnable> outbox = new ArrayDeque<>();
 
-        @Nullable
-        JoinState joinState;
+        @Nullable JoinState joinState;
 
         boolean running = true;
         boolean leaveConfirmed;

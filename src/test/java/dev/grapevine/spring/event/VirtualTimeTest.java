@@ -32,8 +32,7 @@ class VirtualTimeTest {
     VirtualTimeScheduler time;
 
     @Autowired
-    @Qualifier(EventSupport.SCHEDULER)
-    Scheduler events;
+    @Qualifier(EventSupport.SCHEDULER) Scheduler events;
 
     @Test
     void stepVerifierLetsTheTimeOfCachesPass() {
