@@ -173,7 +173,7 @@ public final class SimulatedDisk {
     /**
      * Inverts one bit of a file.
      *
-     * @param name a name from {@link #list()}
+     * @param name a name from {@link #copy()}
      * @param bit the zero-based index of the bit, eight per byte
      * @return this
      */
