@@ -138,9 +138,11 @@ final class CredentialFile {
         }
         if (certificates.isEmpty()) {
             throw unusable(
-                    blocks.isEmpty()
-                            ? "is a key store without a readable certificate. Add CAs with keytool -importcert"
-                            : "has no certificate",
+                    !blocks.isEmpty()
+                            ? "has no certificate"
+                            : password == null
+                                    ? "is a key store, but no password is given"
+                                    : "is a key store without a readable certificate. Add CAs with keytool -importcert",
                     null);
         }
         return certificates;
@@ -160,6 +162,9 @@ final class CredentialFile {
     }
 
     private PrivateKey decodeKey(Block block) {
+        if (block.base64.contains("Proc-Type:")) {
+            throw unusable("has a key in OpenSSL's traditional encryption. Convert it with openssl pkcs8 -topk8", null);
+        }
         boolean isEncrypted = block.label.startsWith("ENCRYPTED");
         try {
             return PrivateKeyDecoder.decode(

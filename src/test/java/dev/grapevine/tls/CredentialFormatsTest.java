@@ -121,6 +121,7 @@ class CredentialFormatsTest {
         "ec-scrypt.key, secret, does not support its algorithms",
         "ec-key-des3.p12, secret, does not support its algorithms",
         "ec-explicit.key, , curve is not supported",
+        "ec-proc-type.key, secret, openssl pkcs8 -topk8",
         "secp256k1.key, , curve that this JDK does not support",
         "ec-plain.p12, secret, exactly one private key",
         "key-password.jks, secret, password is missing or wrong",
@@ -135,7 +136,7 @@ class CredentialFormatsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"trust.p12, , with its password", "ec-nokeys.p12, secret, keytool -importcert"})
+    @CsvSource({"trust.p12, , no password is given", "ec-nokeys.p12, secret, keytool -importcert"})
     void aTrustStoreThatAppearsEmptyIsExplained(String store, @Nullable String password, String cause) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> load(FIXTURES.resolve(store), FIXTURES.resolve("ec-parameters.key"), password))
