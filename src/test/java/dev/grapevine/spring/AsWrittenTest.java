@@ -85,15 +85,10 @@ class AsWrittenTest {
         }
     }
 
+    /** In YAML, that is a path which is not indented. Starting without storage would lose the data. */
     @Test
-    void anEmptyGroupKeepsItsDefaults() {
-        try (ConfigurableApplicationContext context =
-                run("GRAPEVINE_CLUSTER=orders", "GRAPEVINE_WORKERS=", "GRAPEVINE_MAPS=")) {
-            GrapevineProperties properties = context.getBean(GrapevineProperties.class);
-
-            assertThat(properties.workers().enabled()).isTrue();
-            assertThat(properties.maps().readyTimeout()).hasMinutes(2);
-        }
+    void anEmptyStorageGroupFailsTheStart(CapturedOutput output) {
+        assertFails(output, "grapevine.storage", "GRAPEVINE_CLUSTER=orders", "GRAPEVINE_STORAGE=");
     }
 
     @Test

@@ -17,7 +17,6 @@ import org.springframework.boot.context.properties.bind.PropertySourcesPlacehold
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.core.convert.ConversionFailedException;
-import org.springframework.core.convert.ConverterNotFoundException;
 import org.springframework.core.env.Environment;
 
 /** Binds {@code grapevine.*} properties of every type without {@linkplain PropertyText surrounding quotes}. */
@@ -68,11 +67,6 @@ public final class UnquotingBindHandler extends AbstractBindHandler {
     @Override
     public @Nullable Object onFailure(
             ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error) throws Exception {
-        if (isOurs
-                && error instanceof ConverterNotFoundException
-                && "".equals(environment.getProperty(name.toString()))) {
-            return null; // in YAML, a group whose entries are all commented out
-        }
         if (!isOurs || !(error instanceof ConversionFailedException)) {
             return super.onFailure(name, target, context, error);
         }
