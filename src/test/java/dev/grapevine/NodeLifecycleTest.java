@@ -357,7 +357,8 @@ class NodeLifecycleTest {
         assertThat(other.joinState().filter(state -> state == JoinState.JOINED).blockFirst(PATIENCE))
                 .isEqualTo(JoinState.JOINED);
         assertThat(faulty.membership().take(2).count().block(PATIENCE)).isEqualTo(2);
-        assertThat(faulty.currentState()).isIn(JoinState.JOINING, JoinState.ALONE);
+        faulty.joinState().filter(state -> state == JoinState.JOINED).blockFirst(PATIENCE);
+        assertThat(faulty.currentState()).isEqualTo(JoinState.JOINED);
     }
 
     /** RSocket, except that whoever binds is told of it only once the gate is open. */
