@@ -1,7 +1,6 @@
 package dev.grapevine;
 
 import dev.grapevine.codec.Codec;
-import dev.grapevine.codec.Codecs;
 import dev.grapevine.request.RequestService;
 import org.jspecify.annotations.NullMarked;
 
@@ -11,13 +10,13 @@ public final class AnyRelease {
 
     private AnyRelease() {}
 
-    /** Opens a service of strings. In 0.9.0, the method returns a subtype. */
+    /** Opens a service with one codec. In 0.9.0, the method returns a subtype. */
     @SuppressWarnings("unchecked")
-    public static RequestService<String, String> service(Grapevine node, String name) {
+    public static <T> RequestService<T, T> service(Grapevine node, String name, Codec<T> codec) {
         try {
-            return (RequestService<String, String>) Grapevine.class
+            return (RequestService<T, T>) Grapevine.class
                     .getMethod("service", String.class, Codec.class, Codec.class)
-                    .invoke(node, name, Codecs.utf8(), Codecs.utf8());
+                    .invoke(node, name, codec, codec);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException(e);
         }

@@ -1,5 +1,6 @@
 package dev.grapevine.bench;
 
+import dev.grapevine.AnyRelease;
 import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.bytes.Bytes;
@@ -13,7 +14,7 @@ final class GrapevineRequests implements Requests {
     private final RequestService<Bytes, Bytes> service;
 
     GrapevineRequests(Placement placement, Tally tally) {
-        service = join(placement).service("load", Codecs.bytes(), Codecs.bytes());
+        service = AnyRelease.service(join(placement), "load", Codecs.bytes());
         if (!placement.publishesHere()) {
             service.serve(request -> {
                         tally.add(Numbered.number(request.value()));

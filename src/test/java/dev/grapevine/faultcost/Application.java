@@ -35,7 +35,7 @@ final class Application {
         events = node.topic("events", Codecs.utf8());
         settings = node.map("settings", Codecs.utf8());
         carts = node.map("carts", Codecs.utf8()).withReadYourWrites();
-        prices = AnyRelease.service(node, "prices");
+        prices = AnyRelease.service(node, "prices", Codecs.utf8());
         mails = node.queue("mails", Codecs.utf8());
         leases = node.leases(leaseRule);
         limiter = node.rateLimiter("api", RateLimit.of(100, Duration.ofMinutes(1)));

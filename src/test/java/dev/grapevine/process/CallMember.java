@@ -72,7 +72,7 @@ final class CallMember {
     private CallMember(Grapevine node, CallJournal journal) {
         this.node = node;
         this.journal = journal;
-        service = AnyRelease.service(node, "replies");
+        service = AnyRelease.service(node, "replies", Codecs.utf8());
         queue = node.queue("jobs", Codecs.utf8());
     }
 
