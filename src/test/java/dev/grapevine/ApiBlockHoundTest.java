@@ -234,9 +234,8 @@ class ApiBlockHoundTest {
             cluster.contend(
                     emits(key -> topic.messages()),
                     emits(key -> topic.with(options).deliveries()),
-                    emits(key -> topic.with(SubscriberOptions.defaults()
-                                    .withStart(Start.RETAINED)
-                                    .withBuffer(16, Overflow.DROP_OLDEST))
+                    emits(key -> topic.with(SubscriberOptions.defaults().withBuffer(16, Overflow.DROP_OLDEST))
+                            .from(Start.RETAINED)
                             .messages()),
                     emits(key -> topic.with(SubscriberOptions.defaults().withBuffer(16, Overflow.DROP_OLDEST))
                             .deliverOn(Schedulers.parallel())
