@@ -4,6 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.SubscriberOptions;
 import java.io.File;
 import java.time.Duration;
 import java.util.List;
@@ -103,7 +104,8 @@ public final class PlainConsumer {
         try {
             first.membership().filter(event -> first.members().size() == 2).blockFirst(DEADLINE);
             CompletableFuture<List<String>> received = second.topic("items", Codecs.utf8())
-                    .messages(sent.size(), Overflow.ERROR)
+                    .with(SubscriberOptions.defaults().withBuffer(sent.size(), Overflow.ERROR))
+                    .messages()
                     .map(Message::value)
                     .take(sent.size())
                     .collectList()
