@@ -13,7 +13,7 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Member 0 has the neighbours 1 to 5. Only 1 and 2 are of this version. */
+/** Member 0 has the neighbours 1 to 5. */
 @NullMarked
 class VacancyWalkTest extends HyParViewScript {
 
