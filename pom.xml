@@ -1518,9 +1518,6 @@
       <properties>
         <sample>live</sample>
         <sample.main>dev.grapevine.samples.live.LiveCluster</sample.main>
-        <!-- -Dlive.tls: uses generated certificates. -->
-        <live.tls>false</live.tls>
-        <sample.jvm>-Dlive.tls=${live.tls}</sample.jvm>
       </properties>
       <build>
         <defaultGoal>invoker:run@run-sample</defaultGoal>
@@ -1533,7 +1530,7 @@
         <port>8084</port>
         <sample.main>dev.grapevine.samples.live.LiveApplication</sample.main>
         <sample.arguments>--server.port=${port}</sample.arguments>
-        <sample.jvm>-Dlive.tls=${live.tls} -Xmx192m</sample.jvm>
+        <sample.jvm>-Xmx192m</sample.jvm>
       </properties>
     </profile>
     <profile>

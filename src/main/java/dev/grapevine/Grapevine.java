@@ -50,7 +50,7 @@ import reactor.core.publisher.Mono;
  * A cluster node: the entry point to membership, topics, services, work queues and replicated state.
  *
  * <pre>{@code
- * Grapevine grapevine = Grapevine.builder("orders").bind("0.0.0.0:7946").seeds("10.0.0.1", "10.0.0.2").build();
+ * Grapevine grapevine = Grapevine.builder("orders").seeds("10.0.0.1", "10.0.0.2").secret(secret).build();
  * Topic<String> prices = grapevine.topic("prices", Codecs.utf8());
  * prices.messages().subscribe(message -> System.out.println(message.value()));
  * grapevine.start().then(prices.publish("42")).block();

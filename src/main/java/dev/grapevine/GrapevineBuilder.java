@@ -4,6 +4,7 @@ import dev.grapevine.discovery.Seed;
 import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.discovery.SeedRegistry;
 import dev.grapevine.internal.Arguments;
+import dev.grapevine.internal.Secrets;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
@@ -40,8 +41,13 @@ import org.jspecify.annotations.Nullable;
  * A builder of {@link Grapevine} nodes.
  *
  * <pre>{@code
- * Grapevine.builder("orders").seeds("10.0.0.1", "10.0.0.2").build();
+ * Grapevine.builder("orders").seeds("10.0.0.1", "10.0.0.2").secret(secret).build();
  * }</pre>
+ *
+ * <p>Without a {@linkplain #secret secret}, {@linkplain #tls TLS} or a {@linkplain #trustedNetwork trusted network}, a
+ * node listens and dials only on {@linkplain Address#isLoopback loopback}. Its start then fails if a seed, the bound
+ * address or the advertised address is any other. Unless {@link #bind} is called, it also fails with a seed provider or
+ * registry, and if a node without seeds {@linkplain #expectedMembers expects} other members.
  *
  * <p>Each method throws {@link IllegalArgumentException} immediately if its argument is invalid. The builder is not
  * thread-safe.
@@ -73,7 +79,7 @@ public final class GrapevineBuilder {
 
     private final String cluster;
     private @Nullable String name;
-    private Address bind = new Address("0.0.0.0", DEFAULT_PORT);
+    private @Nullable Address bind;
     private @Nullable Address advertise;
     private List<String> seeds = List.of();
     private @Nullable SeedProvider seedProvider;
@@ -86,6 +92,8 @@ public final class GrapevineBuilder {
     private @Nullable Long epoch;
     private NodeSettings settings = NodeSettings.defaults();
     private @Nullable Tls tls;
+    private @Nullable List<String> secrets;
+    private boolean trustedNetwork;
     private LinkLimits links = LinkLimits.defaults();
     private GrapevineObserver observer = GrapevineObserver.NONE;
     private GrapevineTracing tracing = GrapevineTracing.NONE;
@@ -129,7 +137,8 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Sets the address to listen on. The default is {@code 0.0.0.0:7946}.
+     * Sets the address to listen on. The default is {@code 0.0.0.0:7946} with a secret, TLS or a trusted network,
+     * and {@code 127.0.0.1:7946} otherwise.
      *
      * @param address {@code host:port}, or {@code host} for port {@value #DEFAULT_PORT}; port 0 selects any free port
      * @return this builder
@@ -182,7 +191,7 @@ public final class GrapevineBuilder {
      *
      * <p>A seed that starts late is found within 2 s, or within {@code handshakeTimeout} if its host was silent.
      *
-     * <p>Two deployments with the same cluster name refuse each other, but merge in these cases:
+     * <p>Two deployments with the same cluster name and credentials refuse each other, but merge in these cases:
      *
      * <ul>
      *   <li>One lists an address of the other as a literal seed.
@@ -541,8 +550,38 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Secures the links with mutual TLS (mTLS). TLS is off by default; without it, run the node only on a trusted
-     * network.
+     * Secures the links with mutual TLS 1.3, from a secret that all members share. Unless {@link #tls} is set, the
+     * default is the environment variable {@code GRAPEVINE_SECRET}.
+     *
+     * <p>The node identifies itself with the first secret, and accepts peers with any of them. To rotate from A to B,
+     * deploy {@code A,B}, then {@code B,A}, then {@code B}. To move a running cluster to a secret, see {@link Tls#secret}.
+     *
+     * @param secrets up to 8 secrets of at least 32 random characters, as from {@code openssl rand -base64 32}. Commas
+     *     separate secrets, and white space and quotes around each are ignored. A null or empty value is no secret
+     * @return this builder
+     * @throws IllegalArgumentException if a secret is too short, or contains an unresolved placeholder
+     * @since 0.10.0
+     */
+    public GrapevineBuilder secret(@Nullable String... secrets) {
+        this.secrets = Secrets.parse(secrets);
+        return this;
+    }
+
+    /**
+     * Sets whether the node may use the network without a secret or TLS. Any host that reaches its port can then read
+     * and change all data. The default is false.
+     *
+     * @param trusted true if only trusted hosts can reach the port
+     * @return this builder
+     * @since 0.10.0
+     */
+    public GrapevineBuilder trustedNetwork(boolean trusted) {
+        this.trustedNetwork = trusted;
+        return this;
+    }
+
+    /**
+     * Secures the links with mutual TLS (mTLS), instead of a {@linkplain #secret secret}. The default is none.
      *
      * <p>A custom {@linkplain #transport(Transport) transport} ignores this configuration, and the bind fails unless
      * that transport provides TLS itself.
@@ -621,7 +660,8 @@ public final class GrapevineBuilder {
      * Creates the node. It opens no port and starts no thread until {@link Grapevine#bind()}.
      *
      * @return a new node
-     * @throws IllegalArgumentException if the settings conflict with the link limits
+     * @throws IllegalArgumentException if the settings conflict with the link limits, both a secret and TLS are set,
+     *     or {@code GRAPEVINE_SECRET} is invalid
      * @throws IllegalStateException if the default transport is used and Netty is older than 4.2
      */
     public Grapevine build() {
@@ -631,7 +671,7 @@ public final class GrapevineBuilder {
         }
         LinkLimits limits = given == null ? links : given.limits();
         boolean letsTheProcessEnd = daemon;
-        Tls security = tls;
+        Tls security = effectiveTls();
         int largest = Math.max(
                 Math.min(settings.dissemination().maxPayloadBytes(), DisseminationFrame.MAX_CHUNK_BYTES),
                 settings.antiEntropy().maxEntryBytes());
@@ -670,10 +710,22 @@ public final class GrapevineBuilder {
                 sync,
                 () -> given != null ? given : RSocketTransport.create(limits, cluster, letsTheProcessEnd, security),
                 security != null,
+                trustedNetwork,
                 used,
                 ownEnvironment == null,
                 observer);
         return new DefaultGrapevine(config, tracing);
+    }
+
+    private @Nullable Tls effectiveTls() {
+        if (tls != null) {
+            if (secrets != null && !secrets.isEmpty()) {
+                throw new IllegalArgumentException("Both secret(...) and tls(...) are set. Remove one of them");
+            }
+            return tls;
+        }
+        List<String> given = secrets != null ? secrets : Secrets.parse(System.getenv("GRAPEVINE_SECRET"));
+        return given.isEmpty() ? null : Tls.secret(cluster, given.toArray(String[]::new));
     }
 
     private NodeSettings effectiveSettings() {

@@ -10,6 +10,15 @@ public final class AnyRelease {
 
     private AnyRelease() {}
 
+    /** Lets a node go beyond loopback without credentials, which is the default of 0.9.0. */
+    public static GrapevineBuilder trustingItsNetwork(GrapevineBuilder builder) {
+        try {
+            return builder.trustedNetwork(true);
+        } catch (NoSuchMethodError released) {
+            return builder;
+        }
+    }
+
     /** Opens a service with one codec. In 0.9.0, the method returns a subtype. */
     @SuppressWarnings("unchecked")
     public static <T> RequestService<T, T> service(Grapevine node, String name, Codec<T> codec) {

@@ -1,11 +1,20 @@
 package dev.grapevine.internal;
 
 import java.time.Duration;
+import java.util.regex.Pattern;
 
 /** Validates settings and options. Each failure is an {@link IllegalArgumentException} with the rule and the value. */
 public final class Arguments {
 
+    private static final Pattern AROUND =
+            Pattern.compile("^[\\s\\p{Z}\\p{Pi}\\p{Pf}\"']+|[\\s\\p{Z}\\p{Pi}\\p{Pf}\"']+$");
+
     private Arguments() {}
+
+    /** Strips the white space and the quotes that an env file or an editor leaves around a value. */
+    public static String unquote(String text) {
+        return AROUND.matcher(text).replaceAll("");
+    }
 
     public static void check(boolean holds, String rule, Object value) {
         if (!holds) {

@@ -17,6 +17,9 @@ public record Address(String host, int port) implements Comparable<Address> {
     private static final Pattern IS_HOST =
             Pattern.compile("[^\\s,:/\\[\\]]+|[0-9A-Fa-f.]*:[0-9A-Fa-f:.]*(%[^\\s,:/]+)?");
 
+    private static final Pattern IS_LOOPBACK =
+            Pattern.compile("(?i)localhost|127(\\.\\d{1,3}){3}|(0{0,4}:){2,7}0{0,3}1");
+
     /**
      * Validates the host and port.
      *
@@ -69,6 +72,16 @@ public record Address(String host, int port) implements Comparable<Address> {
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException("port must be a number, but was '" + digits + "' in '" + text + "'", e);
         }
+    }
+
+    /**
+     * Returns whether the host is {@code localhost}, {@code 127.x.x.x} or {@code ::1}. No name is resolved.
+     *
+     * @return {@code true} if only this machine can reach the address
+     * @since 0.10.0
+     */
+    public boolean isLoopback() {
+        return IS_LOOPBACK.matcher(host).matches();
     }
 
     @Override

@@ -69,6 +69,8 @@ final class SimulatedNode extends SimulatedMember {
         return builder.name("node-" + index())
                 .zone(config.zones.isEmpty() ? "" : config.zones.get(index() % config.zones.size()))
                 .bind(host().address().toString())
+                .secret() // not that of the environment
+                .trustedNetwork(true)
                 .memberId(id())
                 .settings(config.settings)
                 .backlogBytes(config.backlogBytes)

@@ -61,7 +61,10 @@ public class GrapevineAutoConfiguration {
     /** Runs before any property is bound, since a warning may explain why binding fails. */
     @Bean
     static BeanFactoryPostProcessor grapevinePropertyInspector(Environment environment) {
-        return beans -> PropertyInspector.warn(environment);
+        return beans -> {
+            PropertyInspector.warn(environment);
+            SecretProperty.checkSpelling(environment);
+        };
     }
 
     @Bean
@@ -95,7 +98,12 @@ public class GrapevineAutoConfiguration {
         GrapevineObserver observer =
                 GrapevineObserver.composite(Stream.concat(observers.orderedStream(), Stream.of(new EarlyWriteWarning()))
                         .toList());
-        NodeFactory factory = new NodeFactory(properties, environment, tls.toTls(bundles, rules), registry, beans);
+        NodeFactory factory = new NodeFactory(
+                properties,
+                environment,
+                cluster -> tls.toTls(cluster, SecretProperty.read(environment), bundles, rules),
+                registry,
+                beans);
         GrapevineTracing traces = tracing.getIfAvailable(() -> GrapevineTracing.NONE);
         return new RestartableGrapevine(
                 () -> factory.build(

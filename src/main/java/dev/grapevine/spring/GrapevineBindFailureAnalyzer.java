@@ -21,6 +21,8 @@ final class GrapevineBindFailureAnalyzer extends AbstractFailureAnalyzer<Grapevi
         } else if (findCause(cause, BindException.class) != null) {
             return "Stop the process that is listening on that port, or set 'grapevine.bind' to another address; "
                     + "port 0 selects a free port.";
+        } else if (message.contains(SecretProperty.NAME)) {
+            return "Update the configuration of all instances as described above.";
         } else if (message.contains("TLS: ")) {
             return "Correct the key or certificate named in the description.";
         }

@@ -7,6 +7,7 @@ import dev.grapevine.spring.support.ScheduledTasks;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.autoconfigure.endpoint.expose.EndpointExposure;
+import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -26,6 +27,14 @@ import org.springframework.core.env.Environment;
             "org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint"
         })
 public class GrapevineEndpointAutoConfiguration {
+
+    /** Hides the secret in the endpoints {@code env} and {@code configprops}, even if they show all other values. */
+    @Bean
+    SanitizingFunction grapevineSecretSanitizer(Environment environment) {
+        return data -> SecretProperty.reveals(environment, data.getKey(), String.valueOf(data.getValue()))
+                ? data.withSanitizedValue()
+                : data;
+    }
 
     @Bean
     @ConditionalOnBean(Grapevine.class)

@@ -20,6 +20,8 @@ import org.springframework.util.unit.DataSize;
 /**
  * Configuration properties of the application's node, as listed in {@code docs/reference/settings.md}.
  *
+ * <p>The secret is not among them, so that no endpoint or error prints it.
+ *
  * <p>Quotes and spaces around a value are ignored, as is a trailing comma in a list. Metadata keeps its quotes. An
  * empty {@code grapevine.storage.path} turns storage off. {@code grapevine.storage.sync} also accepts Redis's
  * {@code everysec} and {@code no}.
@@ -30,12 +32,15 @@ import org.springframework.util.unit.DataSize;
  * @param enabled Whether to create a Grapevine node.
  * @param cluster Cluster name. Only instances with the same name connect. Defaults to spring.application.name.
  * @param name Display name of this instance. Defaults to its address.
- * @param bind Address to listen on, as host:port. Port 0 selects a free port.
+ * @param bind Address to listen on, as host:port. Port 0 selects a free port. Defaults to 0.0.0.0:7946 with a secret,
+ *     an SSL bundle or a trusted network, and to 127.0.0.1:7946 otherwise.
  * @param advertise Address that peers connect to, as host or host:port. Derived from the bound address by default.
  * @param seeds Addresses through which to join the cluster: host, host:port, srv:name for a DNS SRV record,
  *     service:name for a service discovered by Spring Cloud, "database:" for a table in the application's database, or
  *     only "local:" for instances on this machine. Every address of a seed is tried, and names are resolved again while
  *     the node runs. The list may include this instance.
+ * @param trustedNetwork Whether this instance may use the network without a secret or an SSL bundle, because only
+ *     trusted hosts can reach its port.
  * @param zone Failure domain of this instance, such as an availability zone.
  * @param metadata Metadata visible to other members: at most 64 entries and 4096 characters in total. The web server's
  *     port is added as http.port.
@@ -64,9 +69,10 @@ public record GrapevineProperties(
         @DefaultValue("true") boolean enabled,
         @Nullable String cluster,
         @Nullable String name,
-        @DefaultValue("0.0.0.0:7946") String bind,
+        @Nullable String bind,
         @Nullable String advertise,
         @DefaultValue List<String> seeds,
+        @DefaultValue("false") boolean trustedNetwork,
         @DefaultValue("") String zone,
         @DefaultValue Map<String, String> metadata,
         @DefaultValue Membership membership,

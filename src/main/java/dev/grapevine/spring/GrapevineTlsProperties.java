@@ -2,6 +2,7 @@ package dev.grapevine.spring;
 
 import dev.grapevine.tls.Tls;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,8 +19,8 @@ import org.springframework.util.StringUtils;
  * Configuration properties of mutual TLS between instances.
  *
  * @param bundle Name of the bundle under spring.ssl.bundle that holds this instance's key and certificate and the
- *     trusted CAs. By default, links do not use TLS.
- * @param mode Whether instances without TLS are refused (required) or accepted while a cluster migrates (optional).
+ *     trusted CAs. An alternative to grapevine.secret.
+ * @param mode Whether instances without the secret or a certificate are refused (required) or accepted while a cluster migrates (optional).
  *     Defaults to required.
  * @param peerNames DNS names or URIs. A peer's certificate must match one of them. Defaults to the names in this
  *     instance's certificate.
@@ -27,26 +28,33 @@ import org.springframework.util.StringUtils;
 @ConfigurationProperties(prefix = "grapevine.tls", ignoreUnknownFields = false)
 record GrapevineTlsProperties(
         @Nullable String bundle,
-        Tls.@Nullable Mode mode,
+        @DefaultValue("") String mode,
         @DefaultValue List<String> peerNames) {
 
     private static final Logger LOG = LoggerFactory.getLogger(GrapevineTlsProperties.class);
     private static final String BUNDLE = "grapevine.tls.bundle";
 
-    /** An empty or misspelled bundle property must not leave the cluster unprotected. */
     GrapevineTlsProperties {
-        boolean isWanted = bundle != null || mode != null || !peerNames.isEmpty();
-        if (isWanted && !StringUtils.hasText(bundle)) {
-            throw new InvalidConfigurationPropertyValueException(
-                    BUNDLE,
-                    bundle,
-                    "TLS requires a key and certificates. Name a bundle under 'spring.ssl.bundle' that has them, or remove all properties under "
-                            + "'grapevine.tls'.");
-        }
         if (!peerNames.stream().allMatch(StringUtils::hasText)) {
             throw new InvalidConfigurationPropertyValueException(
                     "grapevine.tls.peer-names", peerNames, "Peer names must not be empty.");
         }
+    }
+
+    /** Returns whether any of these properties is set, even to an empty bundle name. */
+    boolean isSet() {
+        return bundle != null || !mode.isEmpty() || !peerNames.isEmpty();
+    }
+
+    /** The property is text, because an empty enum counts as unbound, and so could not override another source. */
+    Tls.Mode toMode() {
+        return switch (mode.toLowerCase(Locale.ROOT)) {
+            case "", "required" -> Tls.Mode.REQUIRED;
+            case "optional" -> Tls.Mode.OPTIONAL;
+            default ->
+                throw new InvalidConfigurationPropertyValueException(
+                        "grapevine.tls.mode", mode, "It must be 'required' or 'optional'.");
+        };
     }
 
     /**
@@ -54,23 +62,47 @@ record GrapevineTlsProperties(
      *
      * @param bundles the source of the key and certificates
      * @param rules the admission rules, all of which must admit a peer
-     * @return the settings, or null if no bundle is set
+     * @return the settings, or null if there is neither a secret nor a bundle
      * @throws InvalidConfigurationPropertyValueException if the bundle cannot be used
      */
-    @Nullable Tls toTls(ObjectProvider<SslBundles> bundles, ObjectProvider<GrapevineAdmission> rules) {
+    @Nullable Tls toTls(
+            String cluster,
+            List<String> secrets,
+            ObjectProvider<SslBundles> bundles,
+            ObjectProvider<GrapevineAdmission> rules) {
+        Tls.Mode valid = toMode();
         List<GrapevineAdmission> all = rules.orderedStream().toList();
-        String name = bundle;
-        if (name == null) {
+        if (secrets.isEmpty() && !isSet()) {
             if (!all.isEmpty()) {
-                LOG.warn("GrapevineAdmission beans are ignored because '{}' is not set", BUNDLE);
+                LOG.warn(
+                        "GrapevineAdmission beans are ignored because '{}' is not set, and there is no secret", BUNDLE);
             }
             return null;
         }
-        SslBundles known = bundles.getIfAvailable(DefaultSslBundleRegistry::new);
-        Tls tls = Tls.of(BundleMaterial.of(name, known))
-                .withMode(mode == null ? Tls.Mode.REQUIRED : mode)
-                .withPeerNames(peerNames)
+        return (secrets.isEmpty() ? ofBundle(bundles) : ofSecret(cluster, secrets))
+                .withMode(valid)
                 .withAdmission((names, peer) -> all.stream().allMatch(rule -> rule.admits(names, peer)));
+    }
+
+    private Tls ofSecret(String cluster, List<String> secrets) {
+        if (StringUtils.hasText(bundle) || !peerNames.isEmpty()) {
+            throw SecretProperty.failure("'" + SecretProperty.NAME + "' cannot be combined with '" + BUNDLE
+                    + "' or its peer names. Remove one of them");
+        }
+        return Tls.secret(cluster, secrets.toArray(String[]::new));
+    }
+
+    private Tls ofBundle(ObjectProvider<SslBundles> bundles) {
+        String name = bundle;
+        if (name == null || name.isBlank()) { // a missing secret or bundle must not leave the cluster unprotected
+            throw new InvalidConfigurationPropertyValueException(
+                    BUNDLE,
+                    bundle,
+                    "TLS requires a secret or certificates. Name a bundle under 'spring.ssl.bundle', set '"
+                            + SecretProperty.NAME + "', or remove all properties under 'grapevine.tls'.");
+        }
+        SslBundles known = bundles.getIfAvailable(DefaultSslBundleRegistry::new);
+        Tls tls = Tls.of(BundleMaterial.of(name, known)).withPeerNames(peerNames);
         PropertyValidator.valid(BUNDLE, name, () -> {
             tls.withPeerNames(List.of()).checkNames(tls.material());
             restrict(tls, known.getBundle(name).getOptions());

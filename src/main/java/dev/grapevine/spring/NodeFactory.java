@@ -10,6 +10,7 @@ import dev.grapevine.tls.Tls;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -22,7 +23,7 @@ final class NodeFactory {
     private static final String SEEDS = "grapevine.seeds";
 
     private final GrapevineProperties properties;
-    private final Environment environment;
+    private final String cluster;
     private final @Nullable Tls tls;
     private final ObjectProvider<ServiceSeeds.Registry> registry;
     private final BeanFactory beans;
@@ -30,12 +31,13 @@ final class NodeFactory {
     NodeFactory(
             GrapevineProperties properties,
             Environment environment,
-            @Nullable Tls tls,
+            Function<String, @Nullable Tls> tlsOfCluster,
             ObjectProvider<ServiceSeeds.Registry> registry,
             BeanFactory beans) {
         this.properties = properties;
-        this.environment = environment;
-        this.tls = tls;
+        UnknownPropertyDetector.check(environment);
+        this.cluster = cluster(properties, environment);
+        this.tls = tlsOfCluster.apply(cluster);
         this.registry = registry;
         this.beans = beans;
     }
@@ -46,13 +48,13 @@ final class NodeFactory {
             GrapevineObserver observer,
             GrapevineTracing tracing,
             Iterable<GrapevineBuilderCustomizer> customizers) {
-        UnknownPropertyDetector.check(environment);
-        GrapevineBuilder builder =
-                Grapevine.builder(cluster()).observer(observer).tracing(tracing);
+        GrapevineBuilder builder = Grapevine.builder(cluster).observer(observer).tracing(tracing);
         apply("metadata", properties.metadata(), builder::metadata);
         builder.links(properties.links().toLimits())
                 .settings(properties.toSettings())
-                .tls(tls);
+                .secret() // Spring has read the environment, and may have overridden it
+                .tls(tls)
+                .trustedNetwork(properties.trustedNetwork());
         limit(builder);
         StorageConfigurer.configure(builder, properties.storage());
         describe(builder);
@@ -136,7 +138,7 @@ final class NodeFactory {
         return known;
     }
 
-    private String cluster() {
+    private static String cluster(GrapevineProperties properties, Environment environment) {
         String cluster = properties.cluster();
         if (cluster == null || cluster.isEmpty()) {
             cluster = PropertyText.text(environment.getProperty("spring.application.name"));

@@ -31,8 +31,12 @@ final class TlsRequirement {
 
     static void check(Grapevine grapevine, GrapevineTlsProperties properties, Environment environment) {
         Tls.Mode mode = grapevine.currentTls().map(TlsStatus::mode).orElse(null);
-        if (properties.bundle() != null
-                && (mode == null || (mode == Tls.Mode.OPTIONAL && properties.mode() != Tls.Mode.OPTIONAL))) {
+        boolean isOpen = mode == null || (mode == Tls.Mode.OPTIONAL && properties.toMode() != Tls.Mode.OPTIONAL);
+        if (isOpen && !SecretProperty.read(environment).isEmpty()) {
+            throw SecretProperty.failure(
+                    "The node accepts peers without the secret, because the application's own Grapevine bean or customizer does not use 'grapevine.secret'. Replace the bean with a GrapevineBuilderCustomizer, or call secret(...) on its builder");
+        }
+        if (isOpen && properties.isSet()) {
             throw new InvalidConfigurationPropertyValueException(
                     "grapevine.tls.bundle",
                     properties.bundle(),

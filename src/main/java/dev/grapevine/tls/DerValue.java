@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** An ASN.1 value, with just enough DER support to recognize a private key and wrap it in PKCS#8. */
+/** An ASN.1 value, with just enough DER support to recognize a private key, and to write a key or a certificate. */
 record DerValue(int tag, ByteBuffer body) {
 
     static final int INTEGER = 0x02;

@@ -1,5 +1,6 @@
 package dev.grapevine.tls;
 
+import dev.grapevine.internal.Secrets;
 import dev.grapevine.membership.Member;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -101,6 +102,25 @@ public final class Tls {
      */
     public static Tls of(Supplier<TlsMaterial> material) {
         return new Tls(material, Mode.REQUIRED, Set.of(), (names, member) -> true, null, PROTOCOLS, List.of());
+    }
+
+    /**
+     * Creates the configuration of {@code GrapevineBuilder.secret}, for use with {@link #withMode}, {@link #withAdmission}
+     * or a custom transport. The only name in each certificate is {@code grapevine-secret}.
+     *
+     * @param cluster the cluster name, which is part of the derived key
+     * @param secrets at least one secret, as for the builder
+     * @return a configuration in {@link Mode#REQUIRED} mode
+     * @throws IllegalArgumentException if there is no secret, or one is invalid
+     * @since 0.10.0
+     */
+    public static Tls secret(String cluster, @Nullable String... secrets) {
+        List<String> parsed = Secrets.parse(secrets);
+        if (parsed.isEmpty()) {
+            throw new IllegalArgumentException("The secret is empty. " + Secrets.HOW_TO_CREATE);
+        }
+        TlsMaterial derived = SecretDerivation.material(cluster, parsed);
+        return of(() -> derived).withProtocols(List.of("TLSv1.3"));
     }
 
     /**

@@ -30,7 +30,7 @@ import reactor.core.publisher.Mono;
  * A Vert.x 5 cluster manager that keeps nodes, event bus registrations and asynchronous maps in Grapevine.
  *
  * <pre>{@code
- * ClusterManager manager = new GrapevineClusterManager(Grapevine.builder("orders").seeds("10.0.0.1", "10.0.0.2"));
+ * ClusterManager manager = new GrapevineClusterManager(Grapevine.builder("orders").seeds("10.0.0.1").secret(secret));
  * Future<Vertx> vertx = Vertx.builder().withClusterManager(manager).buildClustered();
  * }</pre>
  *
@@ -185,6 +185,7 @@ public final class GrapevineClusterManager implements ClusterManager {
 
     @Override
     public void setNodeInfo(NodeInfo nodeInfo, Completable<Void> promise) {
+        EventBusInspector.warnIfOpen(vertx(), Objects.requireNonNullElse(bindHost, ANY_ADDRESS));
         complete(registry.announce(nodeInfo), promise);
     }
 

@@ -140,7 +140,7 @@ final class ArchitectureRules {
                         only("io.r2dbc..", "discovery", "spring"),
                         only("io.micrometer..", "micrometer", "spring"),
                         only("tools.jackson..", "codec", "spring"),
-                        only("java.security.SecureRandom", "", "runtime", "transport", "spring"))
+                        only("java.security.SecureRandom", "", "runtime", "transport", "tls", "spring"))
                 .forEach(rule -> rules.put(rule.getDescription(), rule));
         return rules;
     }

@@ -150,7 +150,7 @@ final class Counterexamples {
         breaks("io.micrometer.. only in micrometer, spring", "runtime", "io.micrometer.core.instrument.Meter meter");
         breaks("tools.jackson.. only in codec, spring", "runtime", "tools.jackson.databind.ObjectMapper mapper");
         breaks(
-                "java.security.SecureRandom only in (root), runtime, transport, spring",
+                "java.security.SecureRandom only in (root), runtime, transport, tls, spring",
                 "codec",
                 "java.security.SecureRandom random");
     }

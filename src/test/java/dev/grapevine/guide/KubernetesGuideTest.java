@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -26,6 +27,8 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.core.io.ByteArrayResource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -37,6 +40,9 @@ import tools.jackson.databind.node.ObjectNode;
 class KubernetesGuideTest {
 
     private static final String MANIFEST = Guides.text("kubernetes.yaml");
+    private static final String CERT_MANAGER = Guides.text("kubernetes-cert-manager.yaml");
+    private static final JsonNode CERT_MANAGER_POD =
+            resource(Guides.blocks("kubernetes.md", "yaml").get(2));
     private static final JsonNode STATEFUL_SET = resource(Guides.text("kubernetes-statefulset.yaml"));
 
     private static List<JsonNode> resources(String manifest) {
@@ -61,7 +67,7 @@ class KubernetesGuideTest {
     }
 
     private static JsonNode named(String kind, String name) {
-        return resources(MANIFEST).stream()
+        return resources(MANIFEST + "---\n" + CERT_MANAGER).stream()
                 .filter(each -> each.at("/kind").asString().equals(kind)
                         && each.at("/metadata/name").asString().equals(name))
                 .findFirst()
@@ -70,9 +76,7 @@ class KubernetesGuideTest {
 
     @Test
     void theManifestKeepsToTheSchemaOfKubernetes() throws ReflectiveOperationException {
-        List<JsonNode> own = resources(MANIFEST).stream()
-                .filter(each -> !each.at("/apiVersion").asString().startsWith("cert-manager.io/"))
-                .toList();
+        List<JsonNode> own = resources(MANIFEST);
         assertThat(own)
                 .extracting(each -> each.at("/kind").asString())
                 .containsExactly("Service", "Service", "Deployment", "PodDisruptionBudget", "NetworkPolicy");
@@ -106,7 +110,12 @@ class KubernetesGuideTest {
         assertThat(seed.at("/selector")).isEqualTo(pod.at("/metadata/labels"));
         assertThat(seed.at("/ports/0/port")).isEqualTo(pod.at("/spec/containers/0/ports/1/containerPort"));
         assertThat(named("Certificate", "orders").at("/spec/secretName"))
-                .isEqualTo(pod.at("/spec/volumes/0/secret/secretName"));
+                .isEqualTo(CERT_MANAGER_POD.at("/volumes/0/secret/secretName"));
+        JsonNode secret = pod.findValue("secretKeyRef");
+        assertThat(List.of(MANIFEST, Guides.text("kubernetes.md")))
+                .allMatch(text -> text.contains(
+                        "create secret generic " + secret.at("/name").asString() + " --from-literal="
+                                + secret.at("/key").asString() + "="));
     }
 
     @Test
@@ -118,9 +127,9 @@ class KubernetesGuideTest {
                         .at("/spec/clusterIP")
                         .asString())
                 .isEqualTo("None");
-        assertThat(container.at("/volumeMounts/1/name")).isEqualTo(spec.at("/volumeClaimTemplates/0/metadata/name"));
+        assertThat(container.at("/volumeMounts/0/name")).isEqualTo(spec.at("/volumeClaimTemplates/0/metadata/name"));
         assertThat(container.at("/env/0/name").asString()).isEqualTo("GRAPEVINE_STORAGE_PATH");
-        assertThat(container.at("/env/0/value")).isEqualTo(container.at("/volumeMounts/1/mountPath"));
+        assertThat(container.at("/env/0/value")).isEqualTo(container.at("/volumeMounts/0/mountPath"));
     }
 
     @Test
@@ -133,7 +142,7 @@ class KubernetesGuideTest {
         pod.at("/spec/topologySpreadConstraints")
                 .forEach(each -> each.withObject("/labelSelector").remove("matchExpressions"));
         pod.withArray("/spec/containers/0/env").remove(0);
-        pod.withArray("/spec/containers/0/volumeMounts").remove(1);
+        pod.withObject("/spec/containers/0").remove("volumeMounts");
         pod.withObject("/spec/containers/0/startupProbe").put("failureThreshold", 60);
 
         assertThat(pod).isEqualTo(deployment.at("/template"));
@@ -187,20 +196,24 @@ class KubernetesGuideTest {
         assertThat(leaf.at("/usages").toString()).contains("server auth", "client auth");
     }
 
-    @Test
-    void podsWithThePropertiesOfTheGuideMeetByTls(@TempDir Path folder) throws Exception {
+    @ParameterizedTest
+    @CsvSource({"false, grapevine-secret", "true, orders"})
+    void podsWithTheSettingsOfTheGuideMeetByTls(boolean certManager, String certified, @TempDir Path folder)
+            throws Exception {
         X509Bundle authority = Certificates.authority("cluster-ca");
         X509Bundle own = Certificates.signed(authority, "orders");
         Files.writeString(folder.resolve("ca.crt"), authority.getCertificatePEM());
         Files.writeString(folder.resolve("tls.crt"), own.getCertificatePEM());
         Files.writeString(folder.resolve("tls.key"), own.getPrivateKeyPEM());
 
-        try (ConfigurableApplicationContext first = start(folder, "orders-7d4b9c-aaaaa", "")) {
+        try (ConfigurableApplicationContext first =
+                start(folder.toString(), folder, variables("orders-7d4b9c-aaaaa", "", certManager))) {
             Grapevine one = first.getBean(Grapevine.class);
             one.ready().block(Duration.ofSeconds(20)); // without the other expected members
             assertThat(one.cluster()).isEqualTo("orders.staging");
+            String seed = one.self().address().toString();
             try (ConfigurableApplicationContext second =
-                    start(folder, "orders-7d4b9c-bbbbb", one.self().address().toString())) {
+                    start(folder.toString(), folder, variables("orders-7d4b9c-bbbbb", seed, certManager))) {
                 second.getBean(Grapevine.class).ready().block(Duration.ofSeconds(20));
                 List<Member> met =
                         one.views().filter(members -> members.size() == 2).blockFirst(Duration.ofSeconds(20));
@@ -209,33 +222,58 @@ class KubernetesGuideTest {
                                 .currentTls()
                                 .orElseThrow()
                                 .names())
-                        .containsExactly("orders");
+                        .containsExactly(certified);
             }
         }
     }
 
-    private static ConfigurableApplicationContext start(Path folder, String pod, String seeds) throws IOException {
-        String guide = Guides.blocks("kubernetes.md", "yaml").get(0);
-        Path properties = Files.writeString(
-                folder.resolve(pod + ".yaml"),
-                guide.replace("/etc/orders-tls", folder.toString()).replace("orders-headless:7946", seeds));
+    @Test
+    void thePrintedPropertiesDoNotBreakAnApplicationInAnotherPod(@TempDir Path folder) throws IOException {
+        try (ConfigurableApplicationContext runner = start("/etc/orders-tls", folder, Map.of())) {
+            assertThat(runner.getBean(Grapevine.class).currentTls()).isEmpty();
+        }
+    }
+
+    /** Returns the container's environment as a kubelet would set it, with other seeds. */
+    private static Map<String, Object> variables(String pod, String seeds, boolean certManager) {
+        Map<String, String> fields = Map.of("metadata.namespace", "staging", "metadata.name", pod);
+        Map<String, Object> variables = new HashMap<>();
+        for (JsonNode variable : named("Deployment", "orders").at("/spec/template/spec/containers/0/env")) {
+            String value = variable.has("value")
+                    ? variable.get("value").asString()
+                    : fields.getOrDefault(
+                            variable.at("/valueFrom/fieldRef/fieldPath").asString(""), "s".repeat(44));
+            variables.put(
+                    variable.get("name").asString(),
+                    Pattern.compile("\\$\\((\\w+)\\)")
+                            .matcher(value.replace("orders-headless:7946", seeds))
+                            .replaceAll(reference -> String.valueOf(variables.get(reference.group(1)))));
+        }
+        if (certManager) {
+            variables.remove("GRAPEVINE_SECRET");
+            JsonNode profile = CERT_MANAGER_POD.at("/containers/0/env/0");
+            variables.put(profile.get("name").asString(), profile.get("value").asString());
+        }
+        return variables;
+    }
+
+    private static ConfigurableApplicationContext start(String mount, Path folder, Map<String, Object> variables)
+            throws IOException {
+        String guide = Guides.blocks("kubernetes.md", "yaml").get(1);
+        Path properties = Files.writeString(folder.resolve("orders.yaml"), guide.replace("/etc/orders-tls", mount));
+        StandardEnvironment environment = new StandardEnvironment();
+        environment
+                .getPropertySources()
+                .addFirst(new SystemEnvironmentPropertySource("pod-systemEnvironment", variables));
         return new SpringApplicationBuilder(App.class)
                 .web(WebApplicationType.NONE)
+                .environment(environment)
                 .properties(Map.of(
                         "spring.config.location", properties.toUri().toString(),
                         "spring.main.cloud-platform", "kubernetes",
                         "spring.application.name", "orders",
                         "grapevine.bind", "127.0.0.1:0"))
-                .run(
-                        "--HOSTNAME=" + pod,
-                        "--"
-                                + named("Deployment", "orders")
-                                        .at("/spec/template/spec/containers/0/env/1/name")
-                                        .asString()
-                                + "=staging",
-                        "--grapevine.maps.ready-grace-period=0s",
-                        "--grapevine.expected-members="
-                                + expectedMembers().at("/value").asString());
+                .run("--grapevine.maps.ready-grace-period=0s");
     }
 
     @Configuration(proxyBeanMethods = false)

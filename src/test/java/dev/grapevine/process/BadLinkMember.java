@@ -1,5 +1,6 @@
 package dev.grapevine.process;
 
+import dev.grapevine.AnyRelease;
 import dev.grapevine.Grapevine;
 import dev.grapevine.simulation.LinkWorkload;
 import java.io.BufferedReader;
@@ -26,7 +27,7 @@ final class BadLinkMember {
 
     /** The arguments are the name, the address and the seeds. */
     public static void main(String[] args) throws IOException {
-        Grapevine node = Grapevine.builder("bad-link")
+        Grapevine node = AnyRelease.trustingItsNetwork(Grapevine.builder("bad-link"))
                 .name(args[0])
                 .bind(args[1])
                 .seeds(List.of(args).subList(2, args.length))

@@ -1,5 +1,6 @@
 package dev.grapevine.process;
 
+import dev.grapevine.AnyRelease;
 import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.codec.Codecs;
@@ -47,7 +48,7 @@ final class MemberMain {
 
     /** Name, address to listen on, seeds. */
     public static void main(String[] args) throws IOException {
-        GrapevineBuilder builder = Grapevine.builder("processes")
+        GrapevineBuilder builder = AnyRelease.trustingItsNetwork(Grapevine.builder("processes"))
                 .name(args[0])
                 .bind(args[1])
                 .seeds(Arrays.asList(args).subList(2, args.length));

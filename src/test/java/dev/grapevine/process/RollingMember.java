@@ -94,7 +94,7 @@ final class RollingMember {
     /** The property of the folder with {@code tls.crt}, {@code tls.key} and {@code ca.crt}; without it there is no TLS. */
     static final String TLS = "process.tls";
 
-    /** The property of the {@link Tls.Mode}, if it is not the default. */
+    /** The property of the {@link Tls.Mode}, if it is not the default. Without a folder, it applies to the secret. */
     static final String MODE = "process.tls.mode";
 
     /** How many links have no TLS; only members with TLS know. */
@@ -163,6 +163,9 @@ final class RollingMember {
         String folder = System.getProperty(TLS);
         if (folder != null) {
             secure(builder, Path.of(folder));
+        } else if (System.getProperty(MODE) != null) {
+            builder.tls(Tls.secret("rolling", System.getenv("GRAPEVINE_SECRET"))
+                    .withMode(Tls.Mode.valueOf(System.getProperty(MODE))));
         }
         if (HAS_STORAGE) {
             builder.storage(Path.of(System.getProperty(DIRECTORY))).expectedMembers(3);

@@ -34,6 +34,11 @@ class SecuringProcessTest {
     /** How many entries the map must have of each life that has ended. */
     private final Map<String, Long> entries = new TreeMap<>();
 
+    /** The variable GRAPEVINE_SECRET of the next members, which replaces the certificates unless it is empty. */
+    private String secrets = "";
+
+    private Map<String, String> release = Map.of();
+
     @TempDir
     private Path folder;
 
@@ -66,6 +71,32 @@ class SecuringProcessTest {
         awaitAllHave(everything);
         assertThat(RollingAccounts.awaitEqualMaps(cluster.members.values(), SETTLED))
                 .allSatisfy(account -> assertThat(account).containsAllEntriesOf(everything));
+        cluster.assertOnlyTheseDied();
+    }
+
+    @Test
+    void anOpenClusterOfTheLastReleaseMovesToASecretAndRotatesIt() throws Exception {
+        String old = "HUxLxTw1mJ0Rk2c8b7Zq0V9yq3u5nS4dE6fG1hI2jK8=";
+        String next = "p7Qe2Wm9Xc4Vb1Nz8Lk5Jh3Gf6Ds0Aq9Rt2Yu4Io7P0=";
+        release = Map.of(MemberProcess.CLASS_PATH, RollingUpgradeProcessTest.releasedClassPath());
+        for (int i = 0; i < MEMBERS; i++) {
+            launch("open", i, null);
+        }
+        awaitTogether();
+        release = Map.of();
+        secrets = old;
+        replaceAll("open", "optional", Tls.Mode.OPTIONAL);
+        String before = "optional";
+        for (String step : List.of(old, old + "," + next, next + "," + old, next)) {
+            awaitAllSecured();
+            secrets = step;
+            replaceAll(before, before + "x", null);
+            before += "x";
+        }
+        Map<String, Long> everything = answers(RollingMember.REST);
+        everything.putAll(entries);
+        awaitAllHave(everything);
+        awaitAllSecured();
         cluster.assertOnlyTheseDied();
     }
 
@@ -105,12 +136,19 @@ class SecuringProcessTest {
 
     private void launch(String kind, int place, Tls.@Nullable Mode mode) throws IOException {
         Map<String, String> properties = new TreeMap<>(Map.of(MemberProcess.MAIN, RollingMember.class.getName()));
+        properties.putAll(release);
         if (mode != null) {
-            properties.put(RollingMember.TLS, folder.toString());
             properties.put(RollingMember.MODE, mode.name());
+            if (secrets.isEmpty()) {
+                properties.put(RollingMember.TLS, folder.toString());
+            }
         }
         cluster.launch(
-                kind + place, addresses.get(place), ProcessCluster.rotated(addresses, place), properties, List.of());
+                kind + place,
+                addresses.get(place),
+                ProcessCluster.rotated(addresses, place),
+                properties,
+                List.of("env", "GRAPEVINE_SECRET=" + secrets));
     }
 
     private void replaceAll(String before, String after, Tls.@Nullable Mode mode) throws Exception {

@@ -354,6 +354,7 @@ class SeedRegistryTest {
                 .settings(all -> state == State.UP
                         ? all
                         : all.withAntiEntropy(maps -> maps.withReadyTimeout(Duration.ofSeconds(3))))
+                .trustedNetwork(true)
                 .transport(new SimulatedTransport(context.network(), host))
                 .environment(new Environment(
                         users,

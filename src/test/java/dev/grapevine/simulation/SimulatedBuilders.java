@@ -21,6 +21,7 @@ final class SimulatedBuilders {
         String address = host.address().toString();
         return Grapevine.builder("test")
                 .bind(address)
+                .trustedNetwork(true)
                 .transport(new SimulatedTransport(context.network(), host))
                 .environment(new Environment(
                         users,

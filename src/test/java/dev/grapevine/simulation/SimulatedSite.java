@@ -96,6 +96,7 @@ final class SimulatedSite {
         SimulationRandom random = SimulationRandom.derive(context.seed(), "start " + starts++);
         return setup.apply(Grapevine.builder("orders")
                         .bind(host.address().toString())
+                        .trustedNetwork(true)
                         .transport(new CachingTransport(new SimulatedTransport(context.network(), host)))
                         .environment(new Environment(
                                 users, users, users, time::nanos, () -> 1 + time.nanos() / 1_000_000, random)))

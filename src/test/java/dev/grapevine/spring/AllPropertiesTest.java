@@ -194,7 +194,7 @@ class AllPropertiesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"secret # shared, own line", "secret-$(POD), ${NAME}", "/secret/$HOSTNAME/a, ${NAME}"})
+    @CsvSource({"private # shared, own line", "private-$(POD), ${NAME}", "/private/$HOSTNAME/a, ${NAME}"})
     void everyCommentAndUnexpandedVariableIsReportedWithoutTheValue(String value, String advice) {
         for (JsonNode property : PROPERTIES) {
             for (String key : keys(property)) {
@@ -205,7 +205,7 @@ class AllPropertiesTest {
                         .singleElement()
                         .asString()
                         .contains(key.replace("[0]", ""), advice)
-                        .doesNotContain("secret");
+                        .doesNotContain("private");
             }
         }
     }
@@ -299,7 +299,7 @@ class AllPropertiesTest {
                 Class<?> type = ClassUtils.forName(property.get("sourceType").asString(), null);
                 Class<?> root = type.getNestHost();
                 assertThat(bind(quoted, root)).as(name).isEqualTo(bind(plain, root));
-            } else {
+            } else if (!name.equals(SecretProperty.NAME)) { // which the builder unquotes, see GrapevineSecretTest
                 Class<?> type = ClassUtils.forName(property.get("type").asString(), null);
                 assertThat((Object)
                                 UnquotingBindHandler.bind(quoted, name, type).get())
@@ -405,7 +405,6 @@ class AllPropertiesTest {
                     case "Boolean" -> "true";
                     case "Duration" -> "1s";
                     case "DataSize" -> "8MB";
-                    case "Tls$Mode" -> "optional";
                     default -> type.contains("Map<") ? "1s" : "/a,/b";
                 };
     }

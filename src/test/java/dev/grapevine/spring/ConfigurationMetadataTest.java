@@ -48,6 +48,8 @@ class ConfigurationMetadataTest {
                         "grapevine.backup.path",
                         "grapevine.storage.path",
                         "grapevine.storage.sync",
+                        "grapevine.secret",
+                        "grapevine.trusted-network",
                         "grapevine.tls.bundle",
                         "grapevine.tls.mode",
                         "grapevine.tls.peer-names")
@@ -56,7 +58,7 @@ class ConfigurationMetadataTest {
 
     @Test
     void theDefaultOfTheBoundAddressIsShown() throws IOException {
-        assertThat(defaultOf("grapevine.bind")).isEqualTo("0.0.0.0:7946");
+        assertThat(defaultOf("grapevine.trusted-network")).isEqualTo("false");
     }
 
     @Test

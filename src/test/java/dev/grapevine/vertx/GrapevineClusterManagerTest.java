@@ -11,13 +11,17 @@ import dev.grapevine.LogLines;
 import dev.grapevine.lease.Lease;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.replicated.Replicas;
+import dev.grapevine.tls.Certificates;
+import io.netty.pkitesting.X509Bundle;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.shareddata.AsyncMap;
 import io.vertx.core.shareddata.Lock;
 import io.vertx.core.spi.VertxServiceProvider;
@@ -103,6 +107,29 @@ class GrapevineClusterManagerTest {
         assertThatThrownBy(() -> await(echo(vertx))).hasMessageContaining("not in the cluster");
         await(consumer.unregister());
         await(Future.future(manager::leave));
+    }
+
+    @Test
+    @Tag("ci")
+    void anEventBusBeyondLoopbackWithoutTlsCausesAWarning() {
+        String logger = GrapevineClusterManager.class.getName();
+        VertxOptions open = new VertxOptions();
+        open.getEventBusOptions().setHost("::ffff:127.0.0.1"); // on loopback, but not in a spelling that counts as such
+        X509Bundle certificate = Certificates.authority("bus");
+        VertxOptions secured = new VertxOptions(open);
+        secured.getEventBusOptions()
+                .setSsl(true)
+                .setKeyCertOptions(new PemKeyCertOptions()
+                        .setKeyValue(Buffer.buffer(certificate.getPrivateKeyPEM()))
+                        .setCertValue(Buffer.buffer(certificate.getCertificatePEM())));
+
+        assertThat(LogLines.of(logger, () -> start(cluster.newManager(), open)))
+                .singleElement()
+                .asString()
+                .contains("event bus listens on ::ffff:127.0.0.1 without TLS");
+        assertThat(LogLines.of(logger, () -> start(cluster.newManager(), secured)))
+                .isEmpty();
+        assertThat(LogLines.of(logger, () -> start(cluster.newManager()))).isEmpty();
     }
 
     @Test

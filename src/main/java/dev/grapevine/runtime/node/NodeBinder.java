@@ -57,8 +57,7 @@ public final class NodeBinder {
     private Mono<BoundResources> bindNow() {
         Transport transport = config.transport().get();
         // The port opens first, so that peers learn that this member is loading and wait for its state.
-        return transport
-                .bind(config.bind(), node.handshake())
+        return Mono.defer(() -> transport.bind(LoopbackRule.bindAddress(config), node.handshake()))
                 .publishOn(transport.scheduler())
                 .flatMap(endpoint -> checkTls(endpoint)
                         .then(Mono.defer(
@@ -79,9 +78,10 @@ public final class NodeBinder {
         return config.requiresTls()
                 ? endpoint.tls()
                         .next()
+                        .doOnNext(tls -> node.log().checkTlsMode(tls.mode()))
                         .switchIfEmpty(Mono.error(() -> new IllegalArgumentException(
                                 "TLS is configured, but the node's custom transport has none."
-                                        + " Pass the Tls to RSocketTransport.create")))
+                                        + " Pass the Tls, such as Tls.secret(...), to RSocketTransport.create")))
                 : Mono.empty();
     }
 

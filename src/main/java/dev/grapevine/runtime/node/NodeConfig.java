@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * The validated configuration of a node.
  *
  * @param name the display name of the member, or null to use its address
+ * @param bind the address to listen on, or null for the default of {@link LoopbackRule}
  * @param advertise the address that peers dial, or null to use the bound address; port 0 means the bound port
  * @param seeds the seeds in the format of {@code Seed.parse}
  * @param seedProvider supplies further seeds, or null
@@ -36,13 +37,14 @@ import org.jspecify.annotations.Nullable;
  * @param disk where the stores are persisted, or null to hold them only in memory
  * @param transport creates the transport when the node binds
  * @param requiresTls whether the bind fails if the transport has no TLS
+ * @param trustedNetwork whether the node may go beyond loopback without TLS
  * @param environment the clocks, the randomness and the threads that run user code
  * @param ownsThreads whether stopping the node disposes the schedulers of its environment
  */
 public record NodeConfig(
         String cluster,
         @Nullable String name,
-        Address bind,
+        @Nullable Address bind,
         @Nullable Address advertise,
         List<String> seeds,
         @Nullable SeedProvider seedProvider,
@@ -63,6 +65,13 @@ public record NodeConfig(
         SyncPolicy sync,
         Supplier<Transport> transport,
         boolean requiresTls,
+        boolean trustedNetwork,
         Environment environment,
         boolean ownsThreads,
-        GrapevineObserver observer) {}
+        GrapevineObserver observer) {
+
+    /** Returns whether the node must stay on loopback. */
+    boolean isConfined() {
+        return !requiresTls && !trustedNetwork;
+    }
+}

@@ -12,6 +12,7 @@ import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.runtime.cluster.MembershipLog;
 import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.runtime.link.RefusalLog;
+import dev.grapevine.tls.Tls;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.IntSupplier;
@@ -64,6 +65,15 @@ final class NodeLog {
     void bound(String cluster, Member self) {
         node = cluster + "/" + self.name();
         log.info("{}: starting; other members can connect to {}", node, self.address());
+    }
+
+    void checkTlsMode(Tls.Mode mode) {
+        if (mode == Tls.Mode.OPTIONAL) {
+            log.warn(
+                    "{}: TLS is optional, so the port is still open to any host that reaches it. When all members have"
+                            + " the secret or their certificates, deploy without that mode (grapevine.tls.mode)",
+                    node);
+        }
     }
 
     /** Returns the prefix of the node's log lines. */

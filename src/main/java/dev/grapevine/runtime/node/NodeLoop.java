@@ -14,6 +14,7 @@ import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.ingress.AdmissionController;
 import dev.grapevine.runtime.link.PeerLinks;
 import dev.grapevine.transport.Endpoint;
+import dev.grapevine.transport.Link;
 import dev.grapevine.transport.LinkRefusedException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -145,10 +146,20 @@ final class NodeLoop {
     }
 
     private Flux<Input> dial(Address address) {
-        return endpoint.connect(address)
+        return connect(address)
                 .flatMapMany(link -> links.session(link, address))
                 .switchIfEmpty(Flux.just(new Input.DialFailed(address, DialFailure.DUPLICATE)))
                 .onErrorResume(error -> Flux.just(dialFailure(address, error)));
+    }
+
+    private Mono<Link> connect(Address address) {
+        String refusal = LoopbackRule.refusalToDial(node.config(), address);
+        if (refusal == null) {
+            return endpoint.connect(address);
+        }
+        node.handshake().distrusted(address, refusal);
+        return Mono.error(
+                new LinkRefusedException(DialFailure.NOT_TRUSTED, "No link to " + address + ": " + refusal, null));
     }
 
     private Input.DialFailed dialFailure(Address address, Throwable error) {

@@ -105,7 +105,6 @@ class GrapevineSessionAutoConfiguration {
     GrapevineLifecycle grapevineSessionLifecycle(
             Grapevine node,
             SessionStore store,
-            GrapevineSessionProperties sessions,
             GrapevineProperties properties,
             @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> scheduler,
             DaemonPools pools,
@@ -114,9 +113,7 @@ class GrapevineSessionAutoConfiguration {
         SessionEventPublisher events =
                 new SessionEventPublisher(beans, store, pools.scheduler("grapevine-session-events-", 32));
         Mono<Void> start = Mono.fromRunnable(() -> {
-            if (!sessions.trustedNetwork() && !beans.containsBean("grapevineSimulatedNode")) {
-                NetworkCheck.verify(node, properties);
-            }
+            NetworkCheck.verify(node, properties);
             if (SessionEventPublisher.hasListener(beans)
                     || (beans instanceof WebApplicationContext && Mvc.hasListener(beans))) {
                 store.start(events, timer);

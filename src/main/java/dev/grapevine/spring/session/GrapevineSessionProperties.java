@@ -15,7 +15,6 @@ import org.springframework.util.unit.DataSize;
  *     state budget.
  * @param allowedClasses Classes that sessions may hold besides the application's and common values, as patterns of
  *     jdk.serialFilter. A single * allows every class.
- * @param trustedNetwork Whether sessions may travel without TLS, because only trusted hosts can reach the node's port.
  * @param requireMajority Whether an instance answers 503 unless it reaches a majority of the expected members, if those
  *     are three or more. Defaults to true, except with the local seed.
  */
@@ -24,7 +23,6 @@ record GrapevineSessionProperties(
         @DefaultValue("false") boolean enabled,
         @Nullable DataSize maxSize,
         @DefaultValue List<String> allowedClasses,
-        @DefaultValue("false") boolean trustedNetwork,
         @Nullable Boolean requireMajority) {
 
     GrapevineSessionProperties {

@@ -1,10 +1,10 @@
 package dev.grapevine.spring.support;
 
+import dev.grapevine.internal.Arguments;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.unit.DataSize;
 
@@ -13,9 +13,6 @@ import org.springframework.util.unit.DataSize;
  * would keep two instances with the same intended setting from connecting.
  */
 public final class PropertyText {
-
-    private static final Pattern AROUND =
-            Pattern.compile("^[\\s\\p{Z}\\p{Pi}\\p{Pf}\"']+|[\\s\\p{Z}\\p{Pi}\\p{Pf}\"']+$");
 
     private PropertyText() {}
 
@@ -26,7 +23,7 @@ public final class PropertyText {
      * @return the stripped value; empty for null
      */
     public static String text(@Nullable String text) {
-        return text == null ? "" : AROUND.matcher(text).replaceAll("");
+        return text == null ? "" : Arguments.unquote(text);
     }
 
     /**

@@ -9,6 +9,8 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.origin.Origin;
 import org.springframework.boot.origin.OriginLookup;
@@ -19,7 +21,7 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.core.io.Resource;
 
 /**
- * Isolates a node in tests: it binds a free loopback port, and has neither seeds nor storage. Cached contexts stay open
+ * Isolates a node in tests: it binds a free loopback port, and has no seeds, secret or storage. Cached contexts stay open
  * while others start, so they cannot share a port, a cluster name or a directory.
  *
  * <p>Values from the application's own files are meant for production and are overridden. Values from the test's
@@ -33,6 +35,7 @@ final class TestSettings {
     private static final String SOURCE = "grapevineTest";
     private static final String SEEDS = "grapevine.seeds";
     private static final String CLUSTER = "grapevine.cluster";
+    private static final String SECRET = "grapevine.secret";
     private static final String STORAGE = "grapevine.storage.path";
 
     /**
@@ -68,6 +71,15 @@ final class TestSettings {
         if (!test.makes(SEEDS) || "".equals(environment.getProperty(SEEDS))) {
             settings.put("grapevine.maps.ready-grace-period", "0s"); // no cluster will dial a free port
         }
+        if (!test.makes("grapevine.bind")) { // the port is on loopback, but a bean may still add production's seeds
+            settings.put("grapevine.trusted-network", "true");
+        }
+        if (!test.makes(SECRET) && !test.joinsWithSecret()) {
+            settings.put(SECRET, "");
+            if (!environment.containsProperty("grapevine.tls.bundle")) {
+                settings.put("grapevine.tls.mode", "");
+            }
+        }
         if (test.makes(STORAGE)
                 && !PropertyText.text(environment.getProperty(STORAGE)).isEmpty()) {
             settings.remove(CLUSTER); // a directory can be reopened only under the same cluster name
@@ -76,6 +88,17 @@ final class TestSettings {
         }
         settings.keySet().removeIf(test::makes);
         environment.getPropertySources().addFirst(new MapPropertySource(SOURCE, settings));
+    }
+
+    /** Returns whether the test sets seeds, and the application's files yield a secret that those may require. */
+    private boolean joinsWithSecret() {
+        List<String> secrets = Binder.get(environment)
+                .bind(SECRET, Bindable.listOf(String.class))
+                .orElse(List.of());
+        return makes(SEEDS)
+                && !"".equals(environment.getProperty(SEEDS))
+                && !PropertyText.list(secrets).isEmpty()
+                && secrets.stream().noneMatch(secret -> secret.contains("${"));
     }
 
     private boolean makes(String setting) {

@@ -178,7 +178,8 @@ final class LinkConnector {
                     if (!plain) {
                         return Mono.error(error);
                     }
-                    String detail = "it runs without TLS, which is required here";
+                    String detail = "it runs without TLS, which is required here. To secure a running cluster, first"
+                            + " deploy with the TLS mode optional (grapevine.tls.mode)";
                     connection.tls().reportPlaintextPeer(detail);
                     return Mono.error(refused(DialFailure.NOT_TRUSTED, detail));
                 });

@@ -40,6 +40,7 @@ final class TlsSession {
     private final PeerConnection connection;
     private final Sinks.Empty<Void> over = Sinks.empty();
     private @Nullable TlsCredentials security;
+    private boolean hasSecret;
     private @Nullable Set<String> names;
     private List<X509Certificate> chain = List.of();
     private Consumer<TlsFailure> refused = failure -> {};
@@ -75,6 +76,7 @@ final class TlsSession {
 
     /** Verifies the peer's names after its certificate is found trusted and before any of its data is read. */
     private void verifyAfterHandshake(SslHandler handler, TlsCredentials credentials) {
+        hasSecret = credentials.material().isFromSecret();
         handler.handshakeFuture().addListener(handshake -> {
             if (handshake.isSuccess()) {
                 shown(chain(handler), credentials);
@@ -107,7 +109,8 @@ final class TlsSession {
         } else if (!TlsFailure.isRejection(error)) {
             connection.close(LinkLoss.LOST);
         } else {
-            report(TlsFailure.of(error));
+            TlsFailure failure = TlsFailure.of(error);
+            report(hasSecret ? failure.inTermsOfSecret() : failure);
         }
     }
 

@@ -71,6 +71,7 @@ final class NodeFixture {
                 SyncPolicy.EVERY_SECOND,
                 this::transport,
                 false,
+                true,
                 new Environment(caller, caller, caller, () -> 0, () -> 0, new SplittableRandom(1)),
                 false,
                 observer));

@@ -106,7 +106,7 @@ class SessionAutoConfigurationTest {
     void oneInstanceOnADevelopersMachineNeedsNeitherTlsNorAMajority() {
         enabled.withPropertyValues(
                         "grapevine.cluster=" + LoopbackCluster.newName(),
-                        "grapevine.bind=0.0.0.0:7946", // the default, which this seed ignores
+                        "grapevine.bind=0.0.0.0:7946", // which this seed ignores
                         "grapevine.seeds=local:",
                         "grapevine.expected-members=3",
                         "grapevine.maps.ready-grace-period=0s")
@@ -124,18 +124,20 @@ class SessionAutoConfigurationTest {
         exposed.run(context -> assertThat(context)
                 .getFailure()
                 .rootCause()
-                .hasMessageContainingAll(
-                        "docs/operations/security.md#test-certificates", "grapevine.sessions.trusted-network"));
-        exposed.withPropertyValues("grapevine.sessions.trusted-network=true")
+                .hasMessageContainingAll("needs a secret", "grapevine.trusted-network"));
+        exposed.withPropertyValues("grapevine.trusted-network=true")
                 .run(context -> assertThat(context).hasNotFailed());
     }
 
     @Test
     void aWildcardBindCountsAsBeyondLoopbackWhateverIsAdvertised() {
         // The customizer keeps the test's socket on loopback.
-        enabled.withPropertyValues("grapevine.bind=0.0.0.0:0")
-                .withBean(GrapevineBuilderCustomizer.class, () -> builder -> builder.bind("127.0.0.1:0"))
-                .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining("without TLS"));
+        ReactiveWebApplicationContextRunner optional = enabled.withPropertyValues(
+                        "grapevine.bind=0.0.0.0:0", "grapevine.secret=" + "s".repeat(32), "grapevine.tls.mode=optional")
+                .withBean(GrapevineBuilderCustomizer.class, () -> builder -> builder.bind("127.0.0.1:0"));
+        optional.run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining("without TLS"));
+        optional.withPropertyValues("grapevine.trusted-network=true")
+                .run(context -> assertThat(context).hasNotFailed());
     }
 
     @ParameterizedTest

@@ -2,13 +2,20 @@ package dev.grapevine.spring.test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Grapevine;
+import dev.grapevine.spring.GrapevineAutoConfiguration;
+import dev.grapevine.spring.GrapevineBuilderCustomizer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.config.ConfigDataEnvironmentPostProcessor;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
@@ -21,6 +28,8 @@ class TestSettingsTest {
             grapevine.advertise=orders.example
             grapevine.cluster=orders
             grapevine.seeds[0]=orders-0.orders
+            grapevine.secret=${ORDERS_SECRET}
+            grapevine.tls.mode=optional
             grapevine.zone=a
             grapevine.storage.path=/var/lib/orders
             """;
@@ -80,6 +89,39 @@ class TestSettingsTest {
     void whoNamesSeedsMeansTheApplicationsCluster() throws IOException {
         assertThat(all(environment(Map.of("grapevine.seeds", "127.0.0.1:7999"))))
                 .isEqualTo("127.0.0.1:0  orders 127.0.0.1:7999");
+    }
+
+    @Test
+    @Tag("real-time")
+    void aTestNeedsNoSecretWhateverTheApplicationSays() throws IOException {
+        for (Map<String, Object> ofTheTest : List.<Map<String, Object>>of(
+                Map.of(), Map.of("grapevine.seeds", "local:"), Map.of("ORDERS_SECRET", "short"))) {
+            ConfigurableEnvironment environment = environment(ofTheTest);
+            new ApplicationContextRunner()
+                    .withInitializer(context -> context.setEnvironment(environment))
+                    .withConfiguration(AutoConfigurations.of(GrapevineAutoConfiguration.class))
+                    .withBean(GrapevineBuilderCustomizer.class, () -> builder -> builder.seeds("0.0.0.0:1"))
+                    .run(context -> {
+                        Grapevine node = context.getBean(Grapevine.class);
+                        assertThat(node.currentTls()).isEmpty();
+                        assertThat(node.self().address().host()).isEqualTo("127.0.0.1");
+                    });
+        }
+    }
+
+    @Test
+    void aTestKeepsItsOwnSecretAndThatOfAClusterThatItJoins() throws IOException {
+        assertThat(environment(Map.of("grapevine.secret", "mine")).getProperty("grapevine.secret"))
+                .isEqualTo("mine");
+        assertThat(environment(Map.of("grapevine.seeds", "127.0.0.1:7999", "ORDERS_SECRET", "theirs"))
+                        .getProperty("grapevine.secret"))
+                .isEqualTo("theirs");
+    }
+
+    @Test
+    void aTestThatOpensItsPortIsNotTrusted() throws IOException {
+        assertThat(environment(Map.of("grapevine.bind", "0.0.0.0:0")).getProperty("grapevine.trusted-network"))
+                .isNull();
     }
 
     @Test

@@ -45,6 +45,13 @@ public record TlsFailure(Distrust cause, String detail) {
                 && !CLOSED.matcher(String.valueOf(failure.getMessage())).find();
     }
 
+    /** Rewords a rejection of either side's certificate for a member that has a secret, and knows of no CA. */
+    public TlsFailure inTermsOfSecret() {
+        return cause == Distrust.UNKNOWN_AUTHORITY || detail.startsWith("the peer rejected the certificate")
+                ? new TlsFailure(cause, "it has another secret or cluster name")
+                : this;
+    }
+
     public static TlsFailure of(Throwable failure) {
         TlsFailure found = new TlsFailure(Distrust.OTHER, "TLS failed (" + failure.getMessage() + ")");
         String which = "its certificate";

@@ -48,7 +48,6 @@ public final class LiveCluster {
             requireFree(FIRST_HTTP_PORT + index);
             requireFree(FIRST_GOSSIP_PORT + index);
         }
-        DemoTls.prepare();
         ExampleFlags examples = new ExampleFlags(DATA);
         LiveCluster cluster = new LiveCluster();
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::stop, "stop"));
@@ -112,8 +111,7 @@ public final class LiveCluster {
                 .append(System.getProperty("os.name").startsWith("Windows") ? "taskkill /F /PID " : "kill -9 ")
                 .append(instances[0].pid())
                 .append('\n');
-        text.append("Add a fourth from a second terminal:    mvn -Prun-live,one -Dport=8084")
-                .append(DemoTls.isEnabled() ? " -Dlive.tls\n" : "\n");
+        text.append("Add a fourth from a second terminal:    mvn -Prun-live,one -Dport=8084\n");
         text.append("Stop with Ctrl-C. The flags are kept for the next run; to reset them, delete ")
                 .append(DATA)
                 .append('\n');

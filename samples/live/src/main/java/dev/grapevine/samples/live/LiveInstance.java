@@ -48,7 +48,6 @@ final class LiveInstance {
             command.addAll(List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
         }
         command.addAll(List.of(
-                DemoTls.option(),
                 "-cp",
                 System.getProperty("java.class.path"),
                 LiveApplication.class.getName(),

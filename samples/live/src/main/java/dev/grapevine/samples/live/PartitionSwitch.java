@@ -2,8 +2,10 @@ package dev.grapevine.samples.live;
 
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.spring.GrapevineBuilderCustomizer;
+import dev.grapevine.tls.Tls;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.rsocket.RSocketTransport;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.stereotype.Component;
 import reactor.core.publisher.Mono;
 
@@ -14,13 +16,18 @@ import reactor.core.publisher.Mono;
 @Component
 class PartitionSwitch implements GrapevineBuilderCustomizer {
 
+    private final String secret;
     private volatile PartitionableTransport transport;
+
+    PartitionSwitch(@Value("${grapevine.secret:}") String secret) {
+        this.secret = secret;
+    }
 
     /** Creates a new transport for each node, because a transport cannot be reused. */
     @Override
     public void customize(GrapevineBuilder builder) {
-        transport =
-                new PartitionableTransport(RSocketTransport.create(LinkLimits.defaults(), "live", true, DemoTls.get()));
+        Tls tls = secret.isBlank() ? null : Tls.secret("live", secret);
+        transport = new PartitionableTransport(RSocketTransport.create(LinkLimits.defaults(), "live", true, tls));
         builder.transport(transport);
     }
 

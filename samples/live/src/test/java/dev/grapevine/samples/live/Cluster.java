@@ -27,7 +27,6 @@ final class Cluster implements AutoCloseable {
     Cluster(Path data, String... arguments) throws IOException, InterruptedException {
         this.arguments = arguments;
         this.data = data;
-        DemoTls.prepare();
         // Below the ephemeral range, from which the browser takes ports while an instance starts or is down.
         for (int port = 20_000; ports.size() < SIZE; port += 2) {
             if (isFree(port) && isFree(port + 1)) {
