@@ -48,6 +48,10 @@ spec:
             - {name: GRAPEVINE_STORAGE_PATH, value: /var/lib/orders}
             - {name: GRAPEVINE_EXPECTEDMEMBERS, value: "3"} # replicas, or an autoscaler's minReplicas
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: GRAPEVINE_CLUSTER, value: "orders.$(POD_NAMESPACE)"}
+            - {name: GRAPEVINE_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: GRAPEVINE_SEEDS, value: "orders-headless:7946"}
+            - {name: GRAPEVINE_SECRET, valueFrom: {secretKeyRef: {name: orders-grapevine, key: secret}}}
           ports:
             - {name: http, containerPort: 8080}
             - {name: grapevine, containerPort: 7946}
@@ -64,10 +68,7 @@ spec:
             preStop:
               sleep: {seconds: 5}
           volumeMounts:
-            - {name: tls, mountPath: /etc/orders-tls, readOnly: true} # TLS
             - {name: state, mountPath: /var/lib/orders}
-      volumes:
-        - {name: tls, secret: {secretName: orders-tls}} # TLS
   volumeClaimTemplates: # the volumes outlive a scale-down and the StatefulSet; prefer block storage
     - metadata:
         name: state

@@ -1,5 +1,6 @@
 # A manifest for a service that uses Grapevine and the Spring Boot Actuator; see kubernetes.md.
-# Replace "orders" and the image. The parts marked "TLS" are optional and require cert-manager.
+# Replace "orders" and the image, and create the Secret first:
+#   kubectl create secret generic orders-grapevine --from-literal=secret="$(openssl rand -base64 32)"
 
 # The seed: its name resolves to every pod, including unready ones.
 apiVersion: v1
@@ -65,6 +66,10 @@ spec:
           env:
             - {name: GRAPEVINE_EXPECTEDMEMBERS, value: "3"} # replicas, or an autoscaler's minReplicas
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: GRAPEVINE_CLUSTER, value: "orders.$(POD_NAMESPACE)"}
+            - {name: GRAPEVINE_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: GRAPEVINE_SEEDS, value: "orders-headless:7946"}
+            - {name: GRAPEVINE_SECRET, valueFrom: {secretKeyRef: {name: orders-grapevine, key: secret}}}
           ports:
             - {name: http, containerPort: 8080}
             - {name: grapevine, containerPort: 7946}
@@ -80,10 +85,6 @@ spec:
           lifecycle:
             preStop:
               sleep: {seconds: 5}
-          volumeMounts:
-            - {name: tls, mountPath: /etc/orders-tls, readOnly: true} # TLS
-      volumes:
-        - {name: tls, secret: {secretName: orders-tls}} # TLS
 ---
 # A node drain evicts one instance at a time.
 apiVersion: policy/v1
@@ -112,51 +113,3 @@ spec:
       from:
         - podSelector:
             matchLabels: {app: orders}
----
-# TLS: one certificate for all instances. Peers are verified by its name, not by their address.
-apiVersion: cert-manager.io/v1
-kind: Certificate
-metadata:
-  name: orders
-spec:
-  secretName: orders-tls
-  dnsNames: [orders]
-  duration: 2160h # 90 days
-  usages: [digital signature, server auth, client auth] # each instance is both server and client
-  privateKey: {encoding: PKCS8, rotationPolicy: Always}
-  issuerRef: {name: orders-ca}
----
-# TLS: the service's CA. To use an existing issuer, name it above and remove the remaining resources.
-apiVersion: cert-manager.io/v1
-kind: Issuer
-metadata:
-  name: orders-ca
-spec:
-  ca: {secretName: orders-ca}
----
-# TLS
-apiVersion: cert-manager.io/v1
-kind: Certificate
-metadata:
-  name: orders-ca
-spec:
-  isCA: true
-  commonName: orders-ca
-  secretName: orders-ca
-  duration: 87600h # 10 years
-  # Renewing a CA reissues no certificates, so pods keep the old ca.crt until their own certificate is renewed.
-  # If the old CA expires first, new connections fail. `cmctl renew orders` repairs that.
-  renewBefore: 8760h # 1 year; must exceed the 90 days of the certificates it signs
-  privateKey:
-    algorithm: ECDSA
-    size: 256
-    rotationPolicy: Never # with a new CA key, renewed pods and the others would refuse each other
-  issuerRef: {name: orders-self-signed}
----
-# TLS
-apiVersion: cert-manager.io/v1
-kind: Issuer
-metadata:
-  name: orders-self-signed
-spec:
-  selfSigned: {}

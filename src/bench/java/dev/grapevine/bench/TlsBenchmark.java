@@ -11,8 +11,8 @@ import java.util.stream.Stream;
  * What TLS costs: {@link FanoutBenchmark} with Grapevine alone, without TLS and with it. Run:
  * {@code mvn -Pbench -Dbench.main=dev.grapevine.bench.TlsBenchmark}, with the same arguments.
  *
- * <p>The result includes the cost in both processes. It covers 100 B and 1 KiB, with the JDK's TLS and
- * with netty-tcnative.
+ * <p>The result includes the cost in both processes. It covers 100 B and 1 KiB, with a secret, and with
+ * certificates on the JDK's TLS and on netty-tcnative.
  */
 public final class TlsBenchmark {
 
@@ -27,6 +27,7 @@ public final class TlsBenchmark {
     public static void main(String[] args) throws IOException {
         Map<String, String> kinds = new LinkedHashMap<>();
         kinds.put("without TLS", GrapevineFanout.class.getName());
+        kinds.put("a secret", SecretFanout.class.getName());
         kinds.put("TLS of the JDK", JdkTlsFanout.class.getName());
         if (OpenSsl.isAvailable()) {
             kinds.put("TLS of netty-tcnative", TlsFanout.class.getName());
