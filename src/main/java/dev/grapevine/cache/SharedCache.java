@@ -3,6 +3,7 @@ package dev.grapevine.cache;
 import dev.grapevine.Grapevine;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.CodecException;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.internal.InternalNames;
 import dev.grapevine.membership.MemberId;
@@ -306,7 +307,7 @@ public final class SharedCache<K> {
         try {
             return EvictionKeys.of(codec.encode(key));
         } catch (RuntimeException | LinkageError failure) {
-            onFailure.accept(failure);
+            onFailure.accept(CodecException.redact(failure));
             return EvictionKeys.all();
         }
     }
@@ -317,7 +318,7 @@ public final class SharedCache<K> {
             try {
                 keys.add(codec.decode(key));
             } catch (RuntimeException | LinkageError failure) {
-                stats.failed("failed to decode a key, so the cache is cleared", failure);
+                stats.failed("failed to decode a key, so the cache is cleared", CodecException.redact(failure));
                 keys.addAll();
             }
         }
@@ -416,7 +417,7 @@ public final class SharedCache<K> {
         try {
             eviction.run();
         } catch (RuntimeException failure) {
-            stats.failed("an eviction failed", failure);
+            stats.failed("an eviction failed", CodecException.redact(failure)); // it may decode the key, or quote it
         }
     }
 

@@ -53,7 +53,7 @@ public final class Codecs {
             Bytes bytes = Bytes.utf8(value);
             // The JDK encodes an unpaired surrogate as '?', which would make distinct strings equal.
             if (!bytes.utf8().equals(value)) {
-                throw new IllegalArgumentException("Cannot encode a string of length " + value.length()
+                throw new CodecException("Cannot encode a string of length " + value.length()
                         + " as UTF-8: it contains an unpaired surrogate. Split strings only between code points");
             }
             return bytes;
@@ -71,7 +71,7 @@ public final class Codecs {
                         .decode(bytes.asByteBuffer())
                         .toString();
             } catch (CharacterCodingException e) {
-                throw new IllegalArgumentException("Cannot decode " + bytes.length() + " bytes: not valid UTF-8", e);
+                throw new CodecException("Cannot decode " + bytes.length() + " bytes: not valid UTF-8");
             }
         }
     }

@@ -118,7 +118,12 @@ public final class JsonCodec<T> implements Codec<T> {
      */
     @Override
     public Bytes encode(T value) {
-        byte[] declared = writer.writeValueAsBytes(value);
+        byte[] declared;
+        try {
+            declared = writer.writeValueAsBytes(value);
+        } catch (JacksonException failure) {
+            throw JsonFaultLocator.locate(failure);
+        }
         boolean isSubclass =
                 writesSubclasses && value != null && !reader.getValueType().hasRawClass(value.getClass());
         return validated(isSubclass ? withAddedProperties(value, declared) : declared);
@@ -169,9 +174,14 @@ public final class JsonCodec<T> implements Codec<T> {
      */
     @Override
     public T decode(Bytes bytes) {
-        T value = bytes.read((array, offset, length) -> reader.readValue(array, offset, length));
+        T value;
+        try {
+            value = bytes.read((array, offset, length) -> reader.readValue(array, offset, length));
+        } catch (JacksonException failure) {
+            throw JsonFaultLocator.locate(failure);
+        }
         if (value == null) {
-            throw new IllegalArgumentException("JSON null is not a valid value for codec " + name);
+            throw new CodecException("JSON null is not a valid value for codec " + name);
         }
         return value;
     }

@@ -19,7 +19,7 @@ public final class UnreadableEntryException extends IllegalStateException {
      *
      * @param message the map and its codec
      * @param key the entry's key
-     * @param cause the codec's failure, if known
+     * @param cause describes the codec's failure without quoting the value, if known
      */
     public UnreadableEntryException(String message, Object key, @Nullable Throwable cause) {
         super(message, cause);

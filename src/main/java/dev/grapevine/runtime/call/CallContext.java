@@ -3,8 +3,10 @@ package dev.grapevine.runtime.call;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.CodecException;
 import dev.grapevine.header.Headers;
 import dev.grapevine.internal.Durations;
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.membership.Member;
 import dev.grapevine.observe.Destination;
 import dev.grapevine.observe.GrapevineObserver;
@@ -65,10 +67,15 @@ record CallContext(
     /**
      * Encodes a request, reply or job.
      *
-     * @throws IllegalArgumentException if it exceeds the payload limit
+     * @throws IllegalArgumentException if the codec fails, or the value exceeds the payload limit
      */
     <T> Bytes encode(Codec<T> codec, T value, CallName name) {
-        Bytes payload = ValueEncoder.encode(codec, value, name.isQueue() ? "queue" : "service", name.name());
+        Bytes payload;
+        try {
+            payload = ValueEncoder.encode(codec, value, name.isQueue() ? "queue" : "service", name.name());
+        } catch (RuntimeException error) {
+            throw value == null ? error : codecFailure("encode", codec, error);
+        }
         if (payload.length() > maxPayloadBytes) {
             throw new IllegalArgumentException(
                     "A payload of " + name + " has " + payload.length() + " bytes, but the limit is " + maxPayloadBytes
@@ -86,10 +93,18 @@ record CallContext(
         try {
             return Objects.requireNonNull(codec.decode(HeaderedBytes.strip(payload)), "The codec returned null");
         } catch (Throwable error) {
-            String reason = CallErrors.describe(error);
-            observer.rejected(RejectReason.UNDECODABLE, name.name() + ": " + reason);
-            throw new IllegalArgumentException(
-                    "Cannot decode the payload with codec " + codec.name() + ": " + reason, error);
+            IllegalArgumentException failure = codecFailure("decode", codec, error);
+            observer.rejected(RejectReason.UNDECODABLE, name.name() + ": " + failure.getMessage());
+            throw failure;
         }
+    }
+
+    /** Redacts the error, which is logged, sent to the caller and stored with dead letters. */
+    private static IllegalArgumentException codecFailure(String verb, Codec<?> codec, Throwable error) {
+        CodecException cause = CodecException.redact(error);
+        return new IllegalArgumentException(
+                LogSanitizer.sanitize(
+                        "Cannot " + verb + " the payload with codec " + codec.name() + ": " + cause.getMessage()),
+                cause);
     }
 }

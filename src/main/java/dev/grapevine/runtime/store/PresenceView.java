@@ -2,6 +2,7 @@ package dev.grapevine.runtime.store;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.CodecException;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.MemberId;
@@ -51,7 +52,7 @@ public final class PresenceView<K, V> extends TypedView implements Presence<K, V
         @Override
         public MemberKey<K> decode(Bytes bytes) {
             if (bytes.length() < ID_BYTES) {
-                throw new IllegalArgumentException("A presence key must start with a member id of " + ID_BYTES
+                throw new CodecException("A presence key must start with a member id of " + ID_BYTES
                         + " bytes, but had only " + bytes.length());
             }
             ByteBuffer in = bytes.asByteBuffer();

@@ -2,6 +2,7 @@ package dev.grapevine.runtime.store;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.CodecException;
 import dev.grapevine.crdt.TypedValue;
 
 /**
@@ -27,7 +28,7 @@ record TypedCodec<V>(StoreType type, long timeToLive, Codec<V> content) implemen
     public V decode(Bytes bytes) {
         TypedValue value = TypedValue.read(bytes);
         if (value.type() != type.number()) {
-            throw new IllegalArgumentException("The value belongs to " + StoreType.describe(value.type())
+            throw new CodecException("The value belongs to " + StoreType.describe(value.type())
                     + ", but the store is open on this member as " + type);
         }
         return content.decode(value.content());

@@ -2,6 +2,7 @@ package dev.grapevine.runtime.store;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.CodecException;
 import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.internal.LogSanitizer;
@@ -65,7 +66,8 @@ record ValueDecoder<V>(
             DecodingErrors.throwIfOutOfMemory(error);
             reportFailure(
                     RejectReason.MERGE_FAILED,
-                    "Failed to merge concurrent values of '" + name + "'; using the latest value: " + error);
+                    "Failed to merge concurrent values of '" + name + "'; using the latest value: "
+                            + CodecException.describe(error));
             return all.get(0);
         }
     }
@@ -122,10 +124,11 @@ record ValueDecoder<V>(
             return Objects.requireNonNull(codec.decode(bytes), "The codec returned null");
         } catch (Throwable error) {
             DecodingErrors.throwIfOutOfMemory(error);
+            CodecException failure = CodecException.redact(error);
             reportFailure(
                     RejectReason.UNDECODABLE,
-                    "An entry of '" + name + "' could not be read as " + codec.name() + ": " + error);
-            onFailure.accept(error);
+                    "An entry of '" + name + "' could not be read as " + codec.name() + ": " + failure.getMessage());
+            onFailure.accept(failure);
             return null;
         }
     }

@@ -3,6 +3,7 @@ package dev.grapevine.runtime.topic;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.CodecException;
 import dev.grapevine.header.Headers;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.RejectReason;
@@ -321,7 +322,8 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
             return EnvelopeCodec.decode(codec, payload);
         } catch (Throwable error) {
             DecodingErrors.throwIfOutOfMemory(error);
-            channel.observer().rejected(RejectReason.UNDECODABLE, topicOf(batch) + ": " + error);
+            channel.observer()
+                    .rejected(RejectReason.UNDECODABLE, topicOf(batch) + ": " + CodecException.describe(error));
             notifyUndecodable(
                     new Message<>(topicOf(batch), batch.origin(), priority, sequence, HeaderedBytes.strip(payload)),
                     headersOf(payload),
@@ -343,7 +345,11 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
             undecodable.undecodable(message, headers, error);
         } catch (Throwable e) {
             DecodingErrors.throwIfOutOfMemory(e);
-            log.warn("The UndecodableHandler of a subscriber of topic '{}' failed", channel.name(), e);
+            // Redacted, because a handler may rethrow the codec's error.
+            log.warn(
+                    "The UndecodableHandler of a subscriber of topic '{}' failed",
+                    channel.name(),
+                    CodecException.redact(e));
         }
     }
 

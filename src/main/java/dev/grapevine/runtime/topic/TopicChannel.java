@@ -2,6 +2,7 @@ package dev.grapevine.runtime.topic;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.CodecException;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.frame.Demand;
@@ -319,7 +320,7 @@ public final class TopicChannel<T> implements BaseTopic<T> {
                 message.publisher(),
                 LogSanitizer.sanitize(message.topic()),
                 format.name(),
-                LogSanitizer.sanitize(error.toString()));
+                LogSanitizer.sanitize(CodecException.describe(error)));
     }
 
     /**

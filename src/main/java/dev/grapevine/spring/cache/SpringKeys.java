@@ -2,6 +2,7 @@ package dev.grapevine.spring.cache;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.CodecException;
 import dev.grapevine.codec.Codecs;
 import java.lang.reflect.Field;
 import java.lang.reflect.RecordComponent;
@@ -157,7 +158,7 @@ final class SpringKeys implements Codec<Object> {
         try {
             Object key = Objects.requireNonNull(read(written, 0), "A key must not be null");
             if (!write(key, 0).equals(written)) { // a record's constructor may alter its arguments
-                throw new IllegalArgumentException("A key of " + key.getClass() + " changes when it is rebuilt");
+                throw new CodecException("A key of " + key.getClass() + " changes when it is rebuilt");
             }
             return key;
         } catch (UnseenTypeException unseen) {
@@ -219,7 +220,7 @@ final class SpringKeys implements Codec<Object> {
                 }
             }
         }
-        throw new IllegalArgumentException(
+        throw new CodecException(
                 "Cannot send a key of " + value.getClass() + " to other instances. Use a record, or a key expression");
     }
 
@@ -241,7 +242,7 @@ final class SpringKeys implements Codec<Object> {
                 SCALARS.stream()
                         .filter(scalar -> scalar.letter() == letter)
                         .findFirst()
-                        .orElseThrow(() -> new IllegalArgumentException("Unknown key type " + (int) letter))
+                        .orElseThrow(() -> new CodecException("Unknown key type " + (int) letter))
                         .read()
                         .apply(text);
         };
@@ -294,7 +295,7 @@ final class SpringKeys implements Codec<Object> {
 
     private static void checkDepth(int depth) {
         if (depth > MAX_DEPTH) {
-            throw new IllegalArgumentException("A key must not be nested deeper than " + MAX_DEPTH + " levels");
+            throw new CodecException("A key must not be nested deeper than " + MAX_DEPTH + " levels");
         }
     }
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
-import tools.jackson.core.JacksonException;
+import tools.jackson.databind.exc.InvalidFormatException;
 
 /** An old instance meets values with an enum constant that it does not know. */
 @NullMarked
@@ -127,7 +127,8 @@ class StrictReadsTest {
     private static void assertUnreadable(ThrowingCallable read) {
         assertThatExceptionOfType(UnreadableEntryException.class)
                 .isThrownBy(read)
-                .withCauseInstanceOf(JacksonException.class)
-                .satisfies(error -> assertThat(error.key()).isEqualTo("a"));
+                .satisfies(error -> assertThat(error.key()).isEqualTo("a"))
+                .havingCause()
+                .withMessageStartingWith(InvalidFormatException.class.getName());
     }
 }
