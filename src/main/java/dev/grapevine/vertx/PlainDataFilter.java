@@ -1,5 +1,6 @@
 package dev.grapevine.vertx;
 
+import dev.grapevine.codec.CodecException;
 import java.io.Externalizable;
 import java.io.ObjectInputFilter;
 import java.lang.reflect.InvocationHandler;
@@ -62,7 +63,7 @@ final class PlainDataFilter implements ObjectInputFilter {
             return Status.ALLOWED;
         }
         // The stream keeps an exception as the cause of its refusal, whereas REJECTED names no class.
-        throw new IllegalArgumentException(type.getName()
+        throw new CodecException(type.getName()
                 + " is not plain data. Implement ClusterSerializable, or allow the class in jdk.serialFilter");
     }
 

@@ -1,6 +1,7 @@
 package dev.grapevine.vertx;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.CodecException;
 import dev.grapevine.codec.Codecs;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
@@ -79,15 +80,19 @@ final class ValueSerializer {
                 case BUFFER -> Buffer.buffer(content.toArray());
                 case CLUSTER_SERIALIZABLE -> readClusterSerializable(content);
                 case SERIALIZABLE -> readObject(content.toArray());
-                default -> throw new IOException("unknown type " + bytes.get(0));
+                default -> throw new CodecException("unknown type " + bytes.get(0));
             };
         } catch (IOException | ReflectiveOperationException | RuntimeException | LinkageError error) {
-            throw new IllegalStateException("Cannot deserialize a map entry: " + reason(error), error);
+            CodecException cause = redact(error);
+            throw new IllegalStateException("Cannot deserialize a map entry: " + cause.getMessage(), cause);
         }
     }
 
-    private static Throwable reason(Throwable error) {
-        return error.getCause() == null ? error : error.getCause();
+    /** Keeps the name of a missing class, which is no part of the value. */
+    private static CodecException redact(Throwable error) {
+        return error instanceof ClassNotFoundException
+                ? new CodecException(error.toString())
+                : CodecException.redact(error);
     }
 
     private Object readClusterSerializable(Bytes bytes) throws ReflectiveOperationException {
@@ -104,7 +109,7 @@ final class ValueSerializer {
         // Vert.x allocates the declared length, up to 2 GiB, before it checks it.
         boolean isJson = object.getClass() == JsonObject.class || object.getClass() == JsonArray.class;
         if (isJson && content.getUnsignedInt(0) > content.length()) {
-            throw new IllegalArgumentException("its JSON is truncated");
+            throw new CodecException("its JSON is truncated");
         }
         object.readFromBuffer(0, content);
         return object;
@@ -118,9 +123,10 @@ final class ValueSerializer {
             }
             readObject(bytes.toByteArray()); // the writer gets the refusal, instead of every reader
             return bytes.toByteArray();
-        } catch (IOException | ClassNotFoundException error) {
+        } catch (IOException | ClassNotFoundException | RuntimeException error) {
+            CodecException cause = redact(error);
             throw new IllegalArgumentException(
-                    "Cannot put a " + value.getClass().getName() + " in a map: " + reason(error), error);
+                    "Cannot put a " + value.getClass().getName() + " in a map: " + cause.getMessage(), cause);
         }
     }
 

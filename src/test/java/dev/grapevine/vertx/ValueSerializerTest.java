@@ -33,6 +33,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import org.assertj.core.util.Throwables;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -125,8 +126,18 @@ class ValueSerializerTest {
                 Buffer.buffer().appendByte((byte) 4).appendInt(name.length()).appendString(name);
 
         assertThatThrownBy(() -> serializer.deserialize(Bytes.wrap(entry.getBytes())))
-                .hasRootCauseInstanceOf(ClassCastException.class);
+                .hasMessageContaining(ClassCastException.class.getName());
         assertThat(HAS_RUN_CODE).isFalse();
+    }
+
+    @Test
+    void theErrorOfAMalformedEntryDoesNotQuoteIt() {
+        byte[] entry = serializer.serialize(new JsonObject().put("a", true)).toArray();
+        entry[entry.length - 2] = 'X';
+
+        assertThatThrownBy(() -> serializer.deserialize(Bytes.wrap(entry)))
+                .hasMessageContaining("DecodeException")
+                .satisfies(error -> assertThat(Throwables.getStackTrace(error)).doesNotContain("truX"));
     }
 
     @Test

@@ -70,7 +70,7 @@ final class EventCounts {
         tally.count.add(events);
         String key = cause == null ? kind : kind + cause.getClass().getName();
         if (tally.logged.size() < MAX_LOGGED_KINDS && tally.logged.add(key)) {
-            // Deserialization errors quote the payload, and their stack trace adds nothing.
+            // The stack trace of a deserialization error adds nothing.
             LOG.warn(
                     "{}. Further occurrences are counted but not logged: grapevine.events has {} with outcome {}.",
                     LogSanitizer.sanitize(cause == null ? kind : kind + ": " + cause),

@@ -3,11 +3,13 @@ package dev.grapevine.spring.event;
 import dev.grapevine.Grapevine;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.cache.SharedCaches;
+import dev.grapevine.codec.CodecException;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.runtime.support.DecodingErrors;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.event.EventCounts.Outcome;
 import dev.grapevine.spring.support.ManagedNode;
@@ -305,8 +307,10 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
         try {
             listeners = reader.read(event, publisher);
         } catch (Throwable thrown) {
-            span.fail(thrown);
-            return failed(Outcome.UNREADABLE, "An event '" + name + "' cannot be read", thrown);
+            DecodingErrors.throwIfOutOfMemory(thrown);
+            CodecException failure = CodecException.redact(thrown);
+            span.fail(failure);
+            return failed(Outcome.UNREADABLE, "An event '" + name + "' cannot be read", failure);
         }
         if (listeners == null) {
             counts.problem(Outcome.UNKNOWN, 1, "Ignored an event of unknown type '" + name + "'", null);

@@ -3,6 +3,7 @@ package dev.grapevine.spring.event;
 import dev.grapevine.Grapevine;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.cache.SharedCaches;
+import dev.grapevine.codec.CodecException;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.support.ManagedNode;
@@ -75,8 +76,7 @@ public class GrapevineBusAutoConfiguration {
             Object read = converter.fromMessage(
                     new GenericMessage<>(event.payload().toArray()), RemoteApplicationEvent.class);
             if (read == null) { // the bus would fail on null
-                throw new IllegalArgumentException(
-                        "Spring Cloud Bus failed to deserialize the event; see its log for the cause");
+                throw new CodecException("Spring Cloud Bus failed to deserialize the event; see its log for the cause");
             }
             return read instanceof UnknownRemoteApplicationEvent
                     ? null

@@ -2,6 +2,7 @@ package dev.grapevine.spring.event;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.CodecException;
 import org.springframework.core.ResolvableType;
 
 /** A shared event type, with its name and codec. */
@@ -42,7 +43,8 @@ final class SharedType {
             return new EventFrame(name, json);
         } catch (RuntimeException e) {
             throw new IllegalArgumentException(
-                    type + " is shared as '" + name + "', but cannot be serialized to JSON and deserialized again", e);
+                    type + " is shared as '" + name + "', but cannot be serialized to JSON and deserialized again",
+                    CodecException.redact(e));
         }
     }
 

@@ -2,6 +2,7 @@ package dev.grapevine.spring.session;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.CodecException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -19,7 +20,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.ConfigurableObjectInputStream;
-import org.springframework.core.NestedExceptionUtils;
 
 /**
  * Java serialization that reads only allow-listed classes. The list covers the classes that the bytes name, so that the
@@ -99,7 +99,7 @@ final class AttributeSerializer implements Codec<Object> {
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         } catch (StackOverflowError tooDeep) { // the stream has no hook that tells its depth
-            throw new IllegalArgumentException("it is nested too deep to be written. The limit is " + MAX_DEPTH);
+            throw new CodecException("it is nested too deep to be written. The limit is " + MAX_DEPTH);
         }
         // The application cannot choose what the exception of a failed login contains.
         if (!missing.isEmpty() && !(value instanceof Throwable)) {
@@ -125,23 +125,24 @@ final class AttributeSerializer implements Codec<Object> {
             ObjectInputFilter own = info -> check(info, bytes.length());
             in.setObjectInputFilter(ObjectInputFilter.merge(own, in.getObjectInputFilter()));
             return in.readObject();
-        } catch (IOException | ClassNotFoundException | LinkageError failure) {
-            throw new IllegalArgumentException(
-                    NestedExceptionUtils.getMostSpecificCause(failure).toString(), failure);
+        } catch (ClassNotFoundException missing) {
+            throw new CodecException(missing.toString());
+        } catch (IOException | LinkageError failure) {
+            throw CodecException.redact(failure);
         } catch (StackOverflowError tooDeep) {
-            throw new IllegalArgumentException("it is nested too deep for the stack of this thread");
+            throw new CodecException("it is nested too deep for the stack of this thread");
         }
     }
 
     private Status check(FilterInfo info, int streamLength) {
         // An element takes at least a byte, and a hash table has up to eight slots for each.
         if (info.depth() > MAX_DEPTH || info.arrayLength() > 8L * streamLength) {
-            throw new IllegalArgumentException("it is nested over " + MAX_DEPTH + " deep, or its length is corrupt");
+            throw new CodecException("it is nested over " + MAX_DEPTH + " deep, or its length is corrupt");
         }
         Class<?> type = info.serialClass();
         if (type != null && statuses.get(type) == Status.REJECTED) {
             // The stream keeps an exception as the cause of its refusal, whereas REJECTED names no class.
-            throw new IllegalArgumentException(
+            throw new CodecException(
                     type + " is excluded from sessions, unless it comes first in grapevine.sessions.allowed-classes");
         }
         return Status.ALLOWED;
@@ -149,7 +150,7 @@ final class AttributeSerializer implements Codec<Object> {
 
     private IllegalArgumentException refusal(Collection<String> missing) {
         Stream<String> line = Stream.concat(patterns.stream(), missing.stream().limit(MAX_NAMED));
-        return new IllegalArgumentException("it holds classes that are not allowed in a session. To allow "
+        return new CodecException("it holds classes that are not allowed in a session. To allow "
                 + (missing.size() > MAX_NAMED ? MAX_NAMED + " of the " + missing.size() : "them")
                 + ", set grapevine.sessions.allowed-classes=" + line.collect(Collectors.joining(",")));
     }

@@ -4,6 +4,7 @@ import static dev.grapevine.spring.session.StoredSession.ATTRIBUTE_PREFIX;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.CodecException;
 import dev.grapevine.spring.session.SessionEvents.Event;
 import java.time.Duration;
 import java.time.Instant;
@@ -122,7 +123,9 @@ final class ClusterSession implements Session {
             return new Attribute(value, context.codec.encode(value));
         } catch (RuntimeException failure) {
             context.events.report(
-                    Event.UNDECODABLE, "Session attribute '" + name + "' is kept, but cannot be read here: " + failure);
+                    Event.UNDECODABLE,
+                    "Session attribute '" + name + "' is kept, but cannot be read here: "
+                            + CodecException.describe(failure));
             return new Attribute(null, null);
         }
     }
@@ -223,8 +226,9 @@ final class ClusterSession implements Session {
                 fields.put(ATTRIBUTE_PREFIX + name, encoded);
             }
         } catch (RuntimeException failure) {
+            CodecException cause = CodecException.redact(failure);
             throw new IllegalArgumentException(
-                    "Cannot store the session attribute '" + name + "': " + failure.getMessage(), failure);
+                    "Cannot store the session attribute '" + name + "': " + cause.getMessage(), cause);
         }
     }
 

@@ -2,6 +2,7 @@ package dev.grapevine.spring.session;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.CodecException;
 import dev.grapevine.protocol.frame.BytesWriter;
 import dev.grapevine.spring.session.StoredSession.Field;
 import java.nio.ByteBuffer;
@@ -51,8 +52,7 @@ final class SessionFormat implements Codec<SessionFamily> {
         ByteBuffer in = bytes.asByteBuffer().slice();
         int version = in.get();
         if (version != VERSION) {
-            throw new IllegalArgumentException(
-                    "The session has format " + version + ", but this release reads " + VERSION);
+            throw new CodecException("The session has format " + version + ", but this release reads " + VERSION);
         }
         int logouts = in.getInt();
         int generation = in.getInt();

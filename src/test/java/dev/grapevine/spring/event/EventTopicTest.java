@@ -2,9 +2,11 @@ package dev.grapevine.spring.event;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.LogLines;
 import dev.grapevine.Mutations;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.cache.SharedCaches;
+import dev.grapevine.codec.CodecException;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.simulation.SimulatedCluster;
@@ -54,7 +56,10 @@ class EventTopicTest {
                         return null;
                     }
                     if (event.name().equals("broken")) {
-                        throw new IllegalArgumentException("Not\nreadable");
+                        throw new CodecException("Not\nreadable");
+                    }
+                    if (event.name().equals("number")) {
+                        Integer.parseInt(event.payload().utf8());
                     }
                     return () ->
                             received.add(node + " " + event.payload().utf8().trim());
@@ -121,6 +126,15 @@ class EventTopicTest {
                 .hasSize(3)
                 .anyMatch(line -> line.contains("'unknown?2026 INFO forged'"))
                 .anyMatch(line -> line.contains("'broken'") && line.contains("Not?readable"));
+    }
+
+    @Test
+    void anUnreadableEventIsNotQuoted() {
+        EventTopic one = started(0, cluster.scheduler(), true);
+
+        assertThat(LogLines.all(() -> send(one, "number", "4111-1111")))
+                .contains("'number' cannot be read", "NumberFormatException")
+                .doesNotContain("4111-1111");
     }
 
     @Test

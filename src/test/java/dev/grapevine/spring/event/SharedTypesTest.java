@@ -8,6 +8,7 @@ import dev.grapevine.shared.Events.PriceChanged;
 import dev.grapevine.spring.GrapevineJson;
 import java.util.List;
 import java.util.stream.Stream;
+import org.assertj.core.util.Throwables;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -108,7 +109,9 @@ class SharedTypesTest {
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> types.of(published(event)).write(event))
                     .withMessageContaining(event.getClass().getTypeName())
-                    .withMessageContaining("cannot be serialized to JSON and deserialized again");
+                    .withMessageContaining("cannot be serialized to JSON and deserialized again")
+                    .satisfies(
+                            error -> assertThat(Throwables.getStackTrace(error)).doesNotContain("No text"));
         }
     }
 

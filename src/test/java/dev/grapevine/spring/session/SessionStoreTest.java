@@ -4,6 +4,7 @@ import static dev.grapevine.spring.session.SimulatedSessions.CONTEXT;
 import static dev.grapevine.spring.session.SimulatedSessions.loginAs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.LogLines;
 import dev.grapevine.spring.session.SessionEvents.Event;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import javax.naming.CompositeName;
+import org.assertj.core.util.Throwables;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,6 +49,17 @@ class SessionStoreTest {
                 throw new InvalidClassException("local class incompatible");
             }
             in.defaultReadObject();
+        }
+    }
+
+    /** Quotes its content when it is deserialized, once that is switched on. */
+    record Card(String number) implements Serializable {
+        static final ThreadLocal<Boolean> IS_CHECKED = ThreadLocal.withInitial(() -> false);
+
+        Card {
+            if (IS_CHECKED.get()) {
+                throw new IllegalArgumentException("Invalid number " + number);
+            }
         }
     }
 
@@ -130,6 +143,24 @@ class SessionStoreTest {
                 .add("pear"));
 
         assertThat(attributes(2, id)).isEqualTo(Map.of("cart", List.of("apple", "pear")));
+    }
+
+    @Test
+    void anAttributeThatCannotBeReadOrStoredIsNotQuoted() {
+        Card card = new Card("4111-1111");
+        String id = sessions.request(0, sessions.login(0, "ann"), session -> session.setAttribute("card", card));
+        Card.IS_CHECKED.set(true);
+        try {
+            assertThat(LogLines.all(() -> attributes(1, id)))
+                    .contains("'card'", "IllegalArgumentException", "Card.<init>")
+                    .doesNotContain(card.number());
+            assertThatThrownBy(() -> sessions.request(1, id, session -> session.setAttribute("copy", card)))
+                    .hasMessageContaining("'copy'")
+                    .satisfies(
+                            error -> assertThat(Throwables.getStackTrace(error)).doesNotContain(card.number()));
+        } finally {
+            Card.IS_CHECKED.remove();
+        }
     }
 
     @Test
