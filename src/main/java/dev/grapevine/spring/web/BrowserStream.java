@@ -80,7 +80,7 @@ public final class BrowserStream<T> {
     /**
      * Returns a stream of the values that match a predicate. It also applies to the messages that are replayed.
      *
-     * <p>For a map, a client always receives a removal when an entry that it has seen is removed or stops matching. It receives the removal of another key only if the predicate accepts that removal, whose value is null. A predicate may throw for a removal, which counts as false.
+     * <p>For a map, the predicate is not called for removals. A client receives a removal when an entry that it has seen is removed, expires or stops matching, and never for another key.
      *
      * <p>A filtered or converted map stream holds its client's keys, and compares them with {@code equals}. If a
      * function throws for a value, the entry is removed and a reset follows.

@@ -16,7 +16,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** Streams a map: a snapshot and then the changes. A client learns of a removal if it has seen the entry, or if its filters admit the removal. */
+/** Streams a map: a snapshot and then the changes. A client learns of a removal only if it shows the entry. */
 final class MapSource<K, V, T> implements BrowserStream.Source<T> {
 
     /** Removals within this time share one new snapshot. */
@@ -156,25 +156,12 @@ final class MapSource<K, V, T> implements BrowserStream.Source<T> {
             if (convert == null) {
                 return select.apply(entry);
             }
-            Object key = identity(entry.key());
-            T value = entry.value() == null ? selectRemoval(entry) : select.apply(entry);
+            T value = entry.value() == null ? null : select.apply(entry);
             if (value == null) {
                 return hide(entry.key());
             }
-            if (entry.value() == null) {
-                shown.remove(key);
-            } else {
-                shown.put(key, value instanceof MapEntry<?, ?> sent ? sent.key() : null);
-            }
+            shown.put(identity(entry.key()), value instanceof MapEntry<?, ?> sent ? sent.key() : null);
             return value;
-        }
-
-        private @Nullable T selectRemoval(MapEntry<K, V> removal) {
-            try {
-                return select.apply(removal);
-            } catch (Throwable needsValue) {
-                return null;
-            }
         }
 
         @SuppressWarnings("unchecked") // the mappers made an entry of this key before

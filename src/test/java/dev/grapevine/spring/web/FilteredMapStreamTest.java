@@ -8,9 +8,11 @@ import static dev.grapevine.spring.web.StreamEvent.Kind.SYNCED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.ReplicatedMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
@@ -43,23 +45,58 @@ class FilteredMapStreamTest {
     }
 
     @Test
-    void aPredicateThatAcceptsEveryRemovalReceivesEachOfThem() {
-        assertThat(afterTheSnapshot(tickets.filter(
-                                entry -> entry.value() == null || entry.value().equals("open"))
-                        .map(FilteredMapStreamTest::text)))
-                .containsExactly("a=null", "b=null", "secret=null", "a=null", "a=open");
+    void aPredicateThatAcceptsRemovalsRevealsNoOtherKey() {
+        assertThat(afterTheSnapshot(notClosed(tickets).map(FilteredMapStreamTest::text)))
+                .containsExactly("a=null", "b=null", "a=open");
     }
 
     @Test
-    void aPredicateCanSelectOnlyRemovals() {
+    void aPredicateThatAcceptsOnlyRemovalsRevealsNoKey() {
         write(map.put("a", "open"));
         Browser<String> browser = new Browser<>();
         site.connect(browser, tickets.filter(entry -> entry.value() == null).map(MapEntry::key));
         write(map.remove("a"));
-        write(map.put("a", "open"));
-        write(map.remove("a"));
 
-        assertThat(browser.seen()).containsExactly(SNAPSHOT, SYNCED, "a", "a");
+        assertThat(browser.seen()).containsExactly(SNAPSHOT, SYNCED);
+    }
+
+    @Test
+    void onlyTheExpiryOfAShownKeyIsSent() {
+        ReplicatedMap<String, String> brief = site.cluster
+                .node(0)
+                .map(
+                        "brief",
+                        Codecs.utf8(),
+                        Codecs.utf8(),
+                        MapOptions.<String>defaults().withTimeToLive(SOON.multipliedBy(10)));
+        write(brief.putAll(Map.of("a", "open", "secret", "closed")));
+        Browser<MapEntry<String, String>> browser = new Browser<>();
+        site.connect(browser, notClosed(site.streams(0).of(brief)));
+        site.cluster.advance(LONG);
+
+        assertThat(browser.seen())
+                .containsExactly(SNAPSHOT, new MapEntry<>("a", "open"), SYNCED, new MapEntry<>("a", null));
+    }
+
+    @Test
+    void aClientThatMovesToAnotherInstanceLearnsOnlyOfTheRemovalsOfItsNewSnapshot() {
+        StreamCluster pair = new StreamCluster(2);
+        ReplicatedMap<String, String> first = pair.cluster.node(0).map("tickets", Codecs.utf8());
+        ReplicatedMap<String, String> second = pair.cluster.node(1).map("tickets", Codecs.utf8());
+        pair.cluster.await(first.putAll(Map.of("a", "open", "b", "open", "x", "closed", "y", "closed")), LONG);
+        Browser<MapEntry<String, String>> browser = new Browser<>();
+        pair.connect(browser, notClosed(pair.streams(0).of(first)));
+        browser.disconnect();
+        browser.events.clear();
+        pair.cluster.await(first.remove("a").then(first.remove("x")), LONG);
+        pair.cluster.advance(SOON);
+
+        pair.connect(browser, notClosed(pair.streams(1).of(second)));
+        pair.cluster.await(first.remove("y").then(first.remove("b")), LONG);
+        pair.cluster.advance(SOON);
+
+        assertThat(browser.seen())
+                .containsExactly(SNAPSHOT, new MapEntry<>("b", "open"), SYNCED, new MapEntry<>("b", null));
     }
 
     @Test
@@ -127,6 +164,11 @@ class FilteredMapStreamTest {
         write(map.remove("b"));
 
         assertThat(browser.seen()).containsExactly(new MapEntry<>("a", null), RESET, new MapEntry<>("b", null));
+    }
+
+    /** This predicate is also true for a removal. */
+    private static BrowserStream<MapEntry<String, String>> notClosed(BrowserStream<MapEntry<String, String>> all) {
+        return all.filter(entry -> !"closed".equals(entry.value()));
     }
 
     private static String text(MapEntry<String, String> entry) {
