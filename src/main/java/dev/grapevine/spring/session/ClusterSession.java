@@ -55,6 +55,14 @@ final class ClusterSession implements Session {
             LongSupplier clock) {}
 
     /**
+     * The state against which a connection of this request detects the session's end. Spring's wrappers give no access to
+     * the session itself, so this is read as an attribute, which is neither listed nor stored.
+     */
+    record Baseline(String key, int logouts, boolean isNew) {
+        static final String ATTRIBUTE = Baseline.class.getName();
+    }
+
+    /**
      * An attribute in use.
      *
      * @param value null if it was removed or cannot be decoded
@@ -108,6 +116,9 @@ final class ClusterSession implements Session {
     @Override
     @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // Spring's signature
     public synchronized <T> @Nullable T getAttribute(String name) {
+        if (Baseline.ATTRIBUTE.equals(name)) {
+            return (T) new Baseline(SessionIds.key(id), logouts, isNew);
+        }
         Attribute attribute = attributes.get(name);
         Bytes stored = attribute == null ? base.get(ATTRIBUTE_PREFIX + name) : null;
         if (stored != null) {

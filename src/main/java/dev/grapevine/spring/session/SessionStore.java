@@ -15,14 +15,17 @@ import dev.grapevine.replicated.StateFullException;
 import dev.grapevine.replicated.UnreadableEntryException;
 import dev.grapevine.runtime.store.LeasedReader;
 import dev.grapevine.runtime.store.WatchBarrier;
+import dev.grapevine.spring.session.ClusterSession.Baseline;
 import dev.grapevine.spring.session.SessionEvents.Event;
 import dev.grapevine.spring.support.HealthDetails;
+import dev.grapevine.spring.support.SessionWatcher;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.WeakHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -63,7 +66,7 @@ import reactor.util.context.Context;
  * replica. They are refreshed after each local write, on the delivery thread that watches the map, and by the expiry
  * timer. Each of them reads the entry again under its own lock, so an older value never replaces a newer one.
  */
-final class SessionStore implements HealthDetails {
+final class SessionStore implements HealthDetails, SessionWatcher {
 
     static final String MAP = "spring.sessions";
 
@@ -89,7 +92,7 @@ final class SessionStore implements HealthDetails {
     private final Grapevine node;
     private final int minMembers;
     private final SessionIndex index = new SessionIndex();
-    private final KeyWatchers watchers = new KeyWatchers();
+    private final KeyWatchers watchers;
     private final SessionEvents events;
     private final ClusterSession.Context context;
     private final LongSupplier clock;
@@ -114,6 +117,7 @@ final class SessionStore implements HealthDetails {
                 .withTimeToLive(Duration.ofMinutes(30)); // every write brings its own
         this.local = node.map(MAP, Codecs.utf8(), new SessionFormat(), options).withStrictReads();
         this.visible = local.withReadYourWrites();
+        this.watchers = new KeyWatchers(local::get);
         this.node = node;
         this.minMembers = minMembers;
         this.events = new SessionEvents(clock);
@@ -355,13 +359,19 @@ final class SessionStore implements HealthDetails {
                 .then());
     }
 
-    /** Returns a {@code Mono} that completes at a session's next logout, deletion or expiry, on whichever member. */
-    Mono<Void> whenEnded(String id) {
-        String key = SessionIds.key(id);
-        SessionFamily before = local.get(key);
-        return watchers.when(key, () -> {
-            SessionFamily now = local.get(key);
-            return before == null || now == null || now.isDeleted() || now.logouts() != before.logouts();
+    @Override
+    public Mono<Void> whenEnded(Function<String, @Nullable Object> session) {
+        if (!(session.apply(Baseline.ATTRIBUTE) instanceof Baseline baseline)) {
+            return Mono.never(); // another store's session
+        }
+        // A new session is absent until its response commits.
+        AtomicBoolean wasStored = new AtomicBoolean(!baseline.isNew());
+        return watchers.when(baseline.key(), family -> {
+            if (family == null) {
+                return wasStored.get();
+            }
+            wasStored.set(true);
+            return family.isDeleted() || family.logouts() > baseline.logouts();
         });
     }
 

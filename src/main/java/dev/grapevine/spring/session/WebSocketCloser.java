@@ -60,8 +60,8 @@ record WebSocketCloser(SessionStore store, BeanFactory beans, Scheduler threads)
             Map<String, Object> attributes) {
         if (request.getPrincipal() != null && request instanceof ServletServerHttpRequest servlet) {
             HttpSession session = servlet.getServletRequest().getSession(false);
-            if (session != null && !session.isNew()) {
-                attributes.put(ATTRIBUTE, store.whenEnded(session.getId()));
+            if (session != null) {
+                attributes.put(ATTRIBUTE, store.whenEnded(session::getAttribute));
             }
         }
         return true;

@@ -32,6 +32,9 @@ import reactor.core.scheduler.Scheduler;
  * <p>Keys and filters are the only access control. A client that forges a cursor can read every buffered message that
  * they admit.
  *
+ * <p>With shared sessions, a stream completes when the session of its request ends. It finds that session in the
+ * Reactor context, so return the stream to Spring instead of subscribing to it yourself.
+ *
  * <p>A crash can reset all pages at once, so delay an expensive reload by a random time.
  *
  * @param <T> the value type

@@ -207,7 +207,7 @@ public final class BrowserStreams {
         return new MergedStream(List.of(streams), scheduler);
     }
 
-    /** Opens a client's stream once the node is ready, unless the limit is reached. */
+    /** Opens a client's stream once the node is ready, unless the limit is reached. It ends with the client's session. */
     private <R> Flux<R> admit(Function<FeedRegistry, Flux<R>> open) {
         return Flux.deferContextual(context -> {
                     ConnectionLimit.Slot slot = context.getOrDefault(ConnectionLimit.Slot.class, null);
@@ -217,10 +217,11 @@ public final class BrowserStreams {
                     if (slot != null && !slot.acquire()) {
                         return refuse(slot.limit(), ConnectionLimit.PROPERTY, slot);
                     }
-                    return feeds.asMono()
-                            .doOnNext(registry ->
-                                    StalledResponseCloser.closeAfter(registry.onClose(), context, scheduler))
-                            .flatMapMany(open);
+                    Mono<Void> sessionEnd = SessionEnd.from(context);
+                    return feeds.asMono().flatMapMany(registry -> {
+                        StalledResponseCloser.closeAfter(registry.onClose().or(sessionEnd), context, scheduler);
+                        return open.apply(registry).takeUntilOther(sessionEnd);
+                    });
                 })
                 .doFinally(signal -> counts.clients.decrementAndGet());
     }

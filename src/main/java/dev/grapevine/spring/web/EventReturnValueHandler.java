@@ -1,10 +1,13 @@
 package dev.grapevine.spring.web;
 
+import dev.grapevine.spring.support.SessionWatcher;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import jakarta.servlet.http.HttpSession;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.ResolvableType;
 import org.springframework.http.HttpHeaders;
@@ -23,9 +26,14 @@ final class EventReturnValueHandler implements HandlerMethodReturnValueHandler {
     private final HandlerMethodReturnValueHandlerComposite handlers = new HandlerMethodReturnValueHandlerComposite();
     private final JsonViewEncoder views;
     private final ConnectionLimit connections;
+    private final ObjectProvider<SessionWatcher> sessions;
 
     EventReturnValueHandler(
-            List<HandlerMethodReturnValueHandler> handlers, JsonViewEncoder views, ConnectionLimit connections) {
+            List<HandlerMethodReturnValueHandler> handlers,
+            JsonViewEncoder views,
+            ConnectionLimit connections,
+            ObjectProvider<SessionWatcher> sessions) {
+        this.sessions = sessions;
         this.connections = connections;
         this.views = views;
         this.handlers.addHandlers(handlers);
@@ -54,7 +62,7 @@ final class EventReturnValueHandler implements HandlerMethodReturnValueHandler {
         Flux<?> limited = request.getProtocol().startsWith("HTTP/1") // later versions share connections
                 ? connections.apply(events, () -> response.setHeader(HttpHeaders.CONNECTION, "close"))
                 : events;
-        Flux<?> paced = response.pace(views.apply(limited, type));
+        Flux<?> paced = response.pace(views.apply(withSessionEnd(limited, request), type));
         handlers.handleReturnValue(
                 value instanceof ResponseEntity<?> entity
                         ? new ResponseEntity<>(paced, entity.getHeaders(), entity.getStatusCode())
@@ -63,5 +71,14 @@ final class EventReturnValueHandler implements HandlerMethodReturnValueHandler {
                 container,
                 new ServletWebRequest(request, response));
         response.start();
+    }
+
+    /** Spring MVC has already loaded the session, to look for flash attributes. */
+    private Flux<?> withSessionEnd(Flux<?> events, HttpServletRequest request) {
+        SessionWatcher watcher = sessions.getIfAvailable();
+        HttpSession session = watcher == null ? null : request.getSession(false);
+        return watcher == null || session == null
+                ? events
+                : events.contextWrite(SessionEnd.asContext(watcher.whenEnded(session::getAttribute)));
     }
 }

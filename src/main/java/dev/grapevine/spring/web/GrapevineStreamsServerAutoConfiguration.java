@@ -1,6 +1,7 @@
 package dev.grapevine.spring.web;
 
 import dev.grapevine.spring.support.OnEnabled;
+import dev.grapevine.spring.support.SessionWatcher;
 import java.util.ArrayList;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
@@ -20,7 +21,9 @@ import org.springframework.web.method.support.HandlerMethodReturnValueHandler;
 import org.springframework.web.servlet.mvc.method.annotation.RequestMappingHandlerAdapter;
 
 /** Adapts how WebFlux and Spring MVC write browser streams, also for a {@link BrowserStreams} of the application's own. */
-@AutoConfiguration(after = GrapevineStreamsAutoConfiguration.class)
+@AutoConfiguration(
+        after = GrapevineStreamsAutoConfiguration.class,
+        afterName = "dev.grapevine.spring.session.GrapevineSessionAutoConfiguration")
 @Conditional(OnEnabled.class)
 @ConditionalOnClass(ServerSentEvent.class)
 @ConditionalOnBean(BrowserStreams.class)
@@ -32,6 +35,12 @@ class GrapevineStreamsServerAutoConfiguration {
         @Bean
         static EncoderInstaller grapevineEventEncoderInstaller(ObjectProvider<BrowserStreams> streams) {
             return new EncoderInstaller(streams);
+        }
+
+        @Bean
+        @ConditionalOnBean(SessionWatcher.class)
+        SessionEnd.Filter grapevineSessionEndFilter(SessionWatcher sessions) {
+            return new SessionEnd.Filter(sessions);
         }
     }
 
@@ -67,13 +76,14 @@ class GrapevineStreamsServerAutoConfiguration {
         @Bean
         static BeanPostProcessor grapevineEventHandlerInstaller(ApplicationContext application) {
             ConnectionLimit connections = new ConnectionLimit(application);
+            ObjectProvider<SessionWatcher> sessions = application.getBeanProvider(SessionWatcher.class);
             return new BeanPostProcessor() {
                 @Override
                 public Object postProcessAfterInitialization(Object bean, String name) {
                     if (bean instanceof RequestMappingHandlerAdapter mvc && mvc.getReturnValueHandlers() != null) {
                         List<HandlerMethodReturnValueHandler> handlers = new ArrayList<>(mvc.getReturnValueHandlers());
                         JsonViewEncoder views = new JsonViewEncoder(mvc.getMessageConverters());
-                        handlers.add(0, new EventReturnValueHandler(handlers, views, connections));
+                        handlers.add(0, new EventReturnValueHandler(handlers, views, connections, sessions));
                         mvc.setReturnValueHandlers(handlers);
                     }
                     return bean;

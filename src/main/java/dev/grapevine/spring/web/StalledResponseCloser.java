@@ -23,10 +23,10 @@ final class StalledResponseCloser {
 
     private StalledResponseCloser() {}
 
-    /** Tells the context's {@link Response}, if there is one, to end soon after the instance has left. */
-    static void closeAfter(Mono<?> left, ContextView context, Scheduler timer) {
+    /** Tells the context's {@link Response}, if there is one, to end soon after its streams have ended. */
+    static void closeAfter(Mono<?> ended, ContextView context, Scheduler timer) {
         context.<Response>getOrEmpty(Response.class)
-                .ifPresent(response -> response.onOpen(left.then(Mono.delay(Duration.ofMillis(GRACE_MILLIS), timer))
+                .ifPresent(response -> response.onOpen(ended.then(Mono.delay(Duration.ofMillis(GRACE_MILLIS), timer))
                         .onErrorComplete(RejectedExecutionException.class)));
     }
 

@@ -2,6 +2,10 @@ package dev.grapevine.spring.session;
 
 import static org.springframework.security.config.Customizer.withDefaults;
 
+import dev.grapevine.Grapevine;
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.spring.web.BrowserStream;
+import dev.grapevine.spring.web.BrowserStreams;
 import jakarta.servlet.http.HttpSession;
 import java.io.Serializable;
 import java.security.Principal;
@@ -19,6 +23,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplicat
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.http.client.ReactorResourceFactory;
+import org.springframework.http.codec.ServerSentEvent;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.annotation.web.configuration.EnableWebSecurity;
 import org.springframework.security.config.annotation.web.reactive.EnableWebFluxSecurity;
@@ -38,9 +43,14 @@ import org.springframework.security.web.server.SecurityWebFilterChain;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.reactive.HandlerMapping;
+import org.springframework.web.reactive.handler.SimpleUrlHandlerMapping;
+import org.springframework.web.reactive.socket.WebSocketHandler;
 import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebSession;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** An application with Spring Security's form login, OAuth2 login and CSRF protection, for WebFlux or MVC. */
@@ -101,6 +111,32 @@ public class LoginApplication {
         return user.getName() + (cart == null ? List.of() : cart.items());
     }
 
+    /** Browser streams for either stack. Only {@code /news} is open to all. */
+    @RestController
+    static class Streams {
+
+        private final BrowserStreams streams;
+        private final BrowserStream<String> news;
+        private final BrowserStream<?> flags;
+
+        Streams(BrowserStreams streams, Grapevine node) {
+            this.streams = streams;
+            this.news = streams.of(node.topic("news", Codecs.utf8()));
+            this.flags = streams.of(node.map("flags", Codecs.utf8()));
+        }
+
+        @GetMapping("/news")
+        Flux<ServerSentEvent<String>> news(
+                @RequestHeader(name = "Last-Event-ID", required = false) @Nullable String id) {
+            return news.events(id);
+        }
+
+        @GetMapping("/flags")
+        Flux<ServerSentEvent<?>> flags() {
+            return streams.merge(flags.named("flags")).events((String) null);
+        }
+    }
+
     @RestController
     @EnableWebFluxSecurity
     @Configuration(proxyBeanMethods = false)
@@ -115,13 +151,21 @@ public class LoginApplication {
 
         @Bean
         SecurityWebFilterChain security(ServerHttpSecurity http) {
-            return http.authorizeExchange(paths -> paths.pathMatchers("/csrf", "/actuator/**")
+            return http.authorizeExchange(paths -> paths.pathMatchers("/csrf", "/news", "/actuator/**")
                             .permitAll()
                             .anyExchange()
                             .authenticated())
                     .formLogin(withDefaults())
                     .oauth2Login(withDefaults())
                     .build();
+        }
+
+        @Bean
+        HandlerMapping newsSocket(BrowserStreams streams, Grapevine node) {
+            BrowserStream<String> news = streams.of(node.topic("news", Codecs.utf8()));
+            WebSocketHandler handler =
+                    socket -> socket.send(news.resume(null).map(event -> socket.textMessage(event.toString())));
+            return new SimpleUrlHandlerMapping(Map.of("/socket", handler), -1);
         }
 
         /** Closing one instance must not stop the event loops of the others in its JVM. */
@@ -192,7 +236,7 @@ public class LoginApplication {
 
         @Bean
         SecurityFilterChain security(HttpSecurity http) {
-            return http.authorizeHttpRequests(paths -> paths.requestMatchers("/csrf", "/actuator/**", "/error")
+            return http.authorizeHttpRequests(paths -> paths.requestMatchers("/csrf", "/news", "/actuator/**", "/error")
                             .permitAll()
                             .anyRequest()
                             .authenticated())

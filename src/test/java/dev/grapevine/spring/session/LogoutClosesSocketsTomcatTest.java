@@ -4,12 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.WebSocket;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.WebApplicationType;
@@ -54,23 +50,6 @@ class LogoutClosesSocketsTomcatTest {
         return instance.getEnvironment().getRequiredProperty("local.server.port", Integer.class);
     }
 
-    /** Returns the status with which the server closes the socket. */
-    private static CompletableFuture<Integer> connect(RoundRobinBrowser browser, int port, String path) {
-        CompletableFuture<Integer> closed = new CompletableFuture<>();
-        HttpClient.newHttpClient()
-                .newWebSocketBuilder()
-                .header("Cookie", browser.cookie())
-                .buildAsync(URI.create("ws://127.0.0.1:" + port + path), new WebSocket.Listener() {
-                    @Override
-                    public CompletionStage<?> onClose(WebSocket socket, int status, String reason) {
-                        closed.complete(status);
-                        return closed;
-                    }
-                })
-                .join();
-        return closed;
-    }
-
     @Test
     void aLogoutClosesThatSessionsSocketsOnEveryInstanceAndNoOthers() {
         try (ConfigurableApplicationContext a = start("");
@@ -80,11 +59,11 @@ class LogoutClosesSocketsTomcatTest {
             RoundRobinBrowser phone = new RoundRobinBrowser(List.of(port(a)));
             laptop.login();
             phone.login();
-            CompletableFuture<Integer> other = connect(phone, port(b), "/chat");
+            CompletableFuture<Integer> other = phone.connect(port(b), "/chat");
             List<CompletableFuture<Integer>> own = List.of(
-                    connect(laptop, port(a), "/chat"),
-                    connect(laptop, port(b), "/chat"),
-                    connect(laptop, port(b), "/sockjs/0/tab/websocket"));
+                    laptop.connect(port(a), "/chat"),
+                    laptop.connect(port(b), "/chat"),
+                    laptop.connect(port(b), "/sockjs/0/tab/websocket"));
             phone.submit("/cart/apple", "");
 
             laptop.submit("/logout", "");

@@ -1,12 +1,17 @@
 package dev.grapevine.spring.session;
 
+import dev.grapevine.Await;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.WebSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /** A client of {@link LoginApplication} that keeps one cookie, and sends each request to the next instance. */
@@ -67,19 +72,67 @@ public final class RoundRobinBrowser {
         return response.statusCode() == 200 ? response.body() : Integer.toString(response.statusCode());
     }
 
+    /** Opens a WebSocket, and returns the status with which the server closes it. */
+    CompletableFuture<Integer> connect(int port, String path) {
+        CompletableFuture<Integer> closed = new CompletableFuture<>();
+        HTTP.newWebSocketBuilder()
+                .header("Cookie", cookie)
+                .buildAsync(URI.create("ws://127.0.0.1:" + port + path), new WebSocket.Listener() {
+                    @Override
+                    public CompletionStage<?> onClose(WebSocket socket, int status, String reason) {
+                        closed.complete(status);
+                        return closed;
+                    }
+                })
+                .join();
+        return closed;
+    }
+
+    /** A response of server-sent events. {@code end} fails if the connection breaks. */
+    record EventStream(List<String> lines, CompletableFuture<Void> end) {
+
+        void await(String line) {
+            Await.until(line, () -> lines.contains(line));
+        }
+
+        String lastId() {
+            return lines.stream()
+                    .filter(line -> line.startsWith("id:"))
+                    .reduce("id:", (earlier, later) -> later)
+                    .substring("id:".length());
+        }
+    }
+
+    /** Returns a stream that has sent its first event. */
+    EventStream open(String path, String lastId) {
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder().header("Accept", "text/event-stream").header("Last-Event-ID", lastId);
+        Stream<String> body =
+                send(path, request, HttpResponse.BodyHandlers.ofLines()).join().body();
+        List<String> lines = new CopyOnWriteArrayList<>();
+        EventStream stream = new EventStream(
+                lines, CompletableFuture.runAsync(() -> body.forEach(lines::add), task -> new Thread(task).start()));
+        stream.await("");
+        return stream;
+    }
+
     private CompletableFuture<HttpResponse<String>> send(String path, HttpRequest.Builder request) {
+        request.header("Accept", path.startsWith("/actuator") ? "application/json" : "text/html");
+        return send(path, request, HttpResponse.BodyHandlers.ofString());
+    }
+
+    private <T> CompletableFuture<HttpResponse<T>> send(
+            String path, HttpRequest.Builder request, HttpResponse.BodyHandler<T> body) {
         request.uri(URI.create("http://127.0.0.1:" + ports.get(requests++ % ports.size()) + path))
-                .header("Accept", path.startsWith("/actuator") ? "application/json" : "text/html")
                 .timeout(Duration.ofSeconds(60));
         if (!cookie.isEmpty()) {
             request.header("Cookie", cookie);
         }
-        return HTTP.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString())
-                .thenApply(response -> {
-                    for (String header : response.headers().allValues("Set-Cookie")) {
-                        cookie = header.contains("Max-Age=0") ? "" : header.substring(0, header.indexOf(';'));
-                    }
-                    return response;
-                });
+        return HTTP.sendAsync(request.build(), body).thenApply(response -> {
+            for (String header : response.headers().allValues("Set-Cookie")) {
+                cookie = header.contains("Max-Age=0") ? "" : header.substring(0, header.indexOf(';'));
+            }
+            return response;
+        });
     }
 }

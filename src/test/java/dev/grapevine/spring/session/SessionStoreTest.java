@@ -380,13 +380,17 @@ class SessionStoreTest {
         assertThat(sessions.user(2, id)).isEqualTo("absent");
     }
 
+    private CompletableFuture<Void> whenEnded(Session session) {
+        return sessions.store(1).whenEnded(session::getAttribute).toFuture();
+    }
+
     @Test
     void watchersSeeALogoutAndAnExpiryButNoIdChange() {
         String id = sessions.login(0, "ann");
         String brief = sessions.create(0, session -> session.setMaxInactiveInterval(Duration.ofSeconds(1)));
-        CompletableFuture<Void> loggedOut = sessions.store(1).whenEnded(id).toFuture();
-        CompletableFuture<Void> expired = sessions.store(1).whenEnded(brief).toFuture();
-        sessions.store(1).whenEnded(id).subscribe().dispose();
+        CompletableFuture<Void> loggedOut = whenEnded(sessions.load(1, id));
+        CompletableFuture<Void> expired = whenEnded(sessions.load(1, brief));
+        whenEnded(sessions.load(1, id)).cancel(false);
 
         String changed = sessions.request(0, id, Session::changeSessionId);
         assertThat(expired).isNotDone();

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.nimbusds.jose.JOSEException;
 import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
+import dev.grapevine.codec.Codecs;
 import dev.grapevine.spring.GrapevineHealthIndicator;
+import dev.grapevine.spring.session.RoundRobinBrowser.EventStream;
 import dev.grapevine.test.LoopbackCluster;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.net.http.HttpResponse;
@@ -194,6 +196,44 @@ class SharedLoginsTest {
 
         assertThat(response.join().statusCode()).isEqualTo(200);
         assertThat(atEach(slow)).containsOnly(REDIRECTED);
+    }
+
+    private void publish(String news) {
+        instances
+                .get(0)
+                .getBean(Grapevine.class)
+                .topic("news", Codecs.utf8())
+                .publish(news)
+                .block(Await.PATIENCE);
+    }
+
+    @Test
+    void aLogoutEndsThatSessionsStreamsOnEveryInstanceAndAPermittedPageResumes() {
+        RoundRobinBrowser browser = new RoundRobinBrowser(ports);
+        EventStream withoutSession = browser.open("/news", "");
+        assertThat(browser.cookie()).isEmpty();
+        browser.get("/csrf");
+        EventStream beforeLogin = browser.open("/news", "");
+        browser.login();
+        List<EventStream> own =
+                ports.stream().map(port -> browser.open("/flags", "")).toList();
+        List<CompletableFuture<Integer>> sockets =
+                type() == WebApplicationType.REACTIVE ? List.of(browser.connect(ports.get(1), "/socket")) : List.of();
+        publish("before");
+        beforeLogin.await("data:before");
+        assertThat(sockets).noneMatch(CompletableFuture::isDone);
+        RoundRobinBrowser staleCookie = browser.copy(ports);
+
+        browser.submit("/logout", "");
+
+        own.forEach(stream -> assertThat(stream.end()).succeedsWithin(Await.PATIENCE));
+        assertThat(beforeLogin.end()).succeedsWithin(Await.PATIENCE);
+        sockets.forEach(closed -> assertThat(closed).succeedsWithin(Await.PATIENCE));
+        publish("missed");
+        EventStream resumed = staleCookie.open("/news", beforeLogin.lastId());
+        publish("after");
+        Stream.of(resumed, withoutSession).forEach(stream -> stream.await("data:after"));
+        assertThat(resumed.lines()).contains("data:missed").doesNotContain("data:before", "event:reset");
     }
 
     @Test
