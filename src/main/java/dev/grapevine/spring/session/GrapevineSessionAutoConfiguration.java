@@ -87,7 +87,8 @@ class GrapevineSessionAutoConfiguration {
                 Objects.requireNonNullElse(properties.requireMajority(), !NetworkCheck.isLocal(cluster))
                         ? majority(node)
                         : 1,
-                () -> clock.now(TimeUnit.MILLISECONDS));
+                () -> clock.now(TimeUnit.MILLISECONDS),
+                clock);
     }
 
     private static long stateBudget(GrapevineProperties cluster) {
@@ -116,7 +117,7 @@ class GrapevineSessionAutoConfiguration {
             NetworkCheck.verify(node, properties);
             if (SessionEventPublisher.hasListener(beans)
                     || (beans instanceof WebApplicationContext && Mvc.hasListener(beans))) {
-                store.start(events, timer);
+                store.start(events);
             } else {
                 store.start();
             }

@@ -128,12 +128,14 @@ record SessionFamily(int logouts, int generation, List<StoredSession> sessions, 
         return sessions.stream().mapToLong(StoredSession::accessed).max().orElse(0);
     }
 
+    /** Returns when the last of the sessions expires, or 0 if there is none. */
+    long lastExpiry() {
+        return sessions.stream().mapToLong(StoredSession::expiry).max().orElse(0);
+    }
+
     /** Returns when the map may drop the entry. */
     long expiry() {
-        return sessions.stream()
-                .mapToLong(session -> session.expiry() + EXPIRY_MARGIN)
-                .max()
-                .orElse(deletedUntil);
+        return isDeleted() ? deletedUntil : lastExpiry() + EXPIRY_MARGIN;
     }
 
     /** Returns the estimated heap in bytes. */

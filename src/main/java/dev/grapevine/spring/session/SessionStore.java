@@ -78,6 +78,9 @@ final class SessionStore implements HealthDetails, SessionWatcher {
 
     private static final Duration EXPIRY_INTERVAL = Duration.ofSeconds(1);
 
+    /** How often a watcher looks for the expiry of a session that is not stored yet, and may never be. */
+    private static final Duration UNSAVED_RECHECK = Duration.ofMinutes(1);
+
     /** Ends an update without a write. */
     private static final class NoWriteException extends RuntimeException {
         private static final long serialVersionUID = 1;
@@ -96,6 +99,7 @@ final class SessionStore implements HealthDetails, SessionWatcher {
     private final SessionEvents events;
     private final ClusterSession.Context context;
     private final LongSupplier clock;
+    private final Scheduler timer;
     private final long maxBytes;
     private volatile WatchBarrier indexed = new WatchBarrier();
     private volatile @Nullable SessionTracker tracker;
@@ -111,7 +115,8 @@ final class SessionStore implements HealthDetails, SessionWatcher {
             IndexResolver<Session> indexes,
             long maxBytes,
             int minMembers,
-            LongSupplier clock) {
+            LongSupplier clock,
+            Scheduler timer) {
         MapOptions<SessionFamily> options = MapOptions.<SessionFamily>defaults()
                 .withConflicts(Conflicts.merged(SessionFamily::merge))
                 .withTimeToLive(Duration.ofMinutes(30)); // every write brings its own
@@ -124,6 +129,7 @@ final class SessionStore implements HealthDetails, SessionWatcher {
         this.context = new ClusterSession.Context(
                 attributes, indexes, Collections.synchronizedMap(new WeakHashMap<>()), events, clock);
         this.clock = clock;
+        this.timer = timer;
         this.maxBytes = maxBytes;
     }
 
@@ -133,7 +139,7 @@ final class SessionStore implements HealthDetails, SessionWatcher {
     }
 
     /** Also reports each session that is created or ends from now on. The listener must not block. */
-    void start(Consumer<SessionTracker.Transition> listener, Scheduler timer) {
+    void start(Consumer<SessionTracker.Transition> listener) {
         SessionTracker started = new SessionTracker(listener, clock);
         tracker = started;
         watch(Flux.interval(EXPIRY_INTERVAL, timer)
@@ -366,13 +372,31 @@ final class SessionStore implements HealthDetails, SessionWatcher {
         }
         // A new session is absent until its response commits.
         AtomicBoolean wasStored = new AtomicBoolean(!baseline.isNew());
-        return watchers.when(baseline.key(), family -> {
+        Mono<Void> changed = watchers.when(baseline.key(), family -> {
             if (family == null) {
                 return wasStored.get();
             }
             wasStored.set(true);
             return family.isDeleted() || family.logouts() > baseline.logouts();
         });
+        return changed.or(whenExpired(baseline.key()));
+    }
+
+    /** The map keeps an expired entry for a while, so no change reports the expiry in time. */
+    private Mono<Void> whenExpired(String key) {
+        return Mono.defer(() -> {
+                    long remaining = remainingMillis(key);
+                    return Mono.delay(Duration.ofMillis(Math.max(0, remaining)), timer)
+                            .thenReturn(remaining <= 0);
+                })
+                .repeat()
+                .any(hasExpired -> hasExpired)
+                .then();
+    }
+
+    private long remainingMillis(String key) {
+        SessionFamily family = local.get(key);
+        return family == null ? UNSAVED_RECHECK.toMillis() : family.lastExpiry() - clock.getAsLong();
     }
 
     /** A deletion that writes nothing may have met another one, which the holders of a {@link ReadLease} still lack. */

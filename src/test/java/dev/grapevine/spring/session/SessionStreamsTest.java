@@ -106,13 +106,15 @@ class SessionStreamsTest {
     }
 
     @Test
-    void anOpenStreamDoesNotKeepItsSessionAliveAndEndsAMinuteAfterItsExpiry() {
+    void anOpenStreamDoesNotKeepItsSessionAliveAndEndsAtItsExpiry() {
         String id = sessions.create(0, session -> session.setMaxInactiveInterval(Duration.ofMinutes(1)));
         CompletableFuture<Void> end = open(id, news.events(""));
 
         sessions.cluster.advance(Duration.ofSeconds(55));
+        sessions.request(2, id, session -> {}); // another page extends it by a minute, and a tenth for the lag
+        sessions.cluster.advance(Duration.ofSeconds(64));
         assertThat(end).isNotDone();
-        sessions.cluster.advance(Duration.ofSeconds(72));
+        sessions.cluster.advance(Duration.ofSeconds(3));
 
         assertThat(end).isCompleted();
     }

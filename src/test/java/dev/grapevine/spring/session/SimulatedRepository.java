@@ -31,12 +31,10 @@ public final class SimulatedRepository {
             Grapevine node, Scheduler scheduler, int minMembers, BiConsumer<Integer, String> listener) {
         clock = () -> scheduler.now(TimeUnit.MILLISECONDS);
         AttributeSerializer codec = new AttributeSerializer(List.of(), List.of("dev.grapevine"), null);
-        store = new SessionStore(node, codec, session -> Map.of(), 1 << 26, minMembers, clock);
-        store.start(
-                transition -> listener.accept(
-                        Integer.valueOf(SessionIds.key(transition.session().id())),
-                        transition.kind().name()),
-                scheduler);
+        store = new SessionStore(node, codec, session -> Map.of(), 1 << 26, minMembers, clock, scheduler);
+        store.start(transition -> listener.accept(
+                Integer.valueOf(SessionIds.key(transition.session().id())),
+                transition.kind().name()));
     }
 
     public static String id(int session, int generation) {

@@ -49,9 +49,10 @@ final class SimulatedSessions {
                             session -> Map.of(),
                             maxBytes,
                             minMembers,
-                            () -> clock.now(TimeUnit.MILLISECONDS)));
+                            () -> clock.now(TimeUnit.MILLISECONDS),
+                            clock));
             transitions.put(member, new ArrayList<>());
-            store(member).start(transitions(member)::add, clock);
+            store(member).start(transitions(member)::add);
         });
         cluster.awaitMembership(DEADLINE);
         for (int member = 0; member < cluster.size(); member++) {
