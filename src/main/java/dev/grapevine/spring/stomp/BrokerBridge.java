@@ -4,6 +4,7 @@ import static org.springframework.messaging.simp.SimpMessageHeaderAccessor.ORIGI
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.CodecException;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.internal.InternalNames;
 import dev.grapevine.spring.stomp.StompCounts.Outcome;
@@ -81,7 +82,7 @@ record BrokerBridge(
                 sender.send(topic, StompCodec.encode(message, destination, session));
             }
         } catch (RuntimeException failure) { // must not keep the message from the local broker
-            sender.refused(failure);
+            sender.refused(CodecException.redact(failure)); // a MessagingException prints its message
         }
     }
 
@@ -103,7 +104,8 @@ record BrokerBridge(
                 deliver(message);
                 counts.add(Outcome.RECEIVED, 1);
             } catch (RuntimeException cause) {
-                counts.problem(failure, 1, "A STOMP message of another instance was dropped", cause);
+                counts.problem(
+                        failure, 1, "A STOMP message of another instance was dropped", CodecException.redact(cause));
             }
         } else if (delivery instanceof Gap<Bytes> gap && gap.isOpenEnded()) {
             counts.problem(

@@ -1,6 +1,7 @@
 package dev.grapevine.spring.stomp;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.CodecException;
 import dev.grapevine.protocol.frame.BytesWriter;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -61,13 +62,13 @@ final class StompCodec {
     static List<Bytes> split(Bytes bytes, int required) {
         ByteBuffer in = bytes.asByteBuffer().slice();
         if (!in.hasRemaining() || in.get() != VERSION) {
-            throw new IllegalArgumentException("The format version is not " + VERSION);
+            throw new CodecException("The format version is not " + VERSION);
         }
         List<Bytes> fields = new ArrayList<>();
         while (in.hasRemaining() || fields.size() < required) {
             int length = in.remaining() < 4 ? -1 : in.getInt();
             if (length < 0 || length > in.remaining()) {
-                throw new IllegalArgumentException("Field " + fields.size() + " is truncated");
+                throw new CodecException("Field " + fields.size() + " is truncated");
             }
             fields.add(bytes.slice(in.position(), length));
             in.position(in.position() + length);

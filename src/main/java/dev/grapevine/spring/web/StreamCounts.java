@@ -1,5 +1,6 @@
 package dev.grapevine.spring.web;
 
+import dev.grapevine.codec.CodecException;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
@@ -57,7 +58,7 @@ final class StreamCounts {
             log.warn(
                     "The codec or key function of topic '{}' failed on a message, so all clients of its browser stream on this instance are reset",
                     topic,
-                    error);
+                    CodecException.redact(error));
         }
     }
 

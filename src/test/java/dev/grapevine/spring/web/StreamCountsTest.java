@@ -20,4 +20,11 @@ class StreamCountsTest {
     private List<String> logged(RuntimeException error) {
         return LogLines.of(BrowserStreams.class.getName(), () -> counts.failed(error));
     }
+
+    @Test
+    void theWarningAboutAnUnreadableMessageDoesNotQuoteIt() {
+        String log = LogLines.all(() -> counts.unreadable("cards", new NumberFormatException("4111-1111")));
+
+        assertThat(log).contains("'cards'", "NumberFormatException").doesNotContain("4111-1111");
+    }
 }
