@@ -120,7 +120,10 @@ class LoopbackClusterTest extends LoopbackNodes {
     @Test
     void aSeedThatIsAnotherNameOfALinkedMemberCostsNoLink() {
         Platform.assumeLoopbackAddresses("127.0.0.2");
-        Grapevine first = keep(Grapevine.builder("test").bind("0.0.0.0:0").advertise("127.0.0.1"));
+        Grapevine first = keep(Grapevine.builder("test")
+                .bind("0.0.0.0:0")
+                .advertise("127.0.0.1")
+                .trustedNetwork(true));
         first.start().block(PATIENCE);
         List<Integer> links = Collections.synchronizedList(new ArrayList<>());
         List<RejectReason> refused = Collections.synchronizedList(new ArrayList<>());

@@ -222,8 +222,8 @@ class GrapevineClusterManagerTest {
     @Test
     void behindNatVertxIsToldToBindAnyAddressAndToAdvertiseThePublicOne() {
         // Nothing is bound to either address, and without peers nothing is dialled.
-        GrapevineClusterManager manager =
-                new GrapevineClusterManager(cluster.builder().advertise("192.0.2.1"));
+        GrapevineClusterManager manager = new GrapevineClusterManager(
+                cluster.builder().advertise("192.0.2.1").trustedNetwork(true));
         started.add(Vertx.vertx());
         sharedNodes.add(manager.grapevine());
         manager.init(started.get(0));
