@@ -56,6 +56,6 @@ final class SecretProperty {
     private static List<String> values(Environment environment, String name) {
         return Binder.get(environment)
                 .bind(name, Bindable.listOf(String.class), new IgnoreErrorsBindHandler())
-                .orElse(List.of());
+                .orElseGet(List::of);
     }
 }

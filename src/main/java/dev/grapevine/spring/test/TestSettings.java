@@ -94,7 +94,7 @@ final class TestSettings {
     private boolean joinsWithSecret() {
         List<String> secrets = Binder.get(environment)
                 .bind(SECRET, Bindable.listOf(String.class))
-                .orElse(List.of());
+                .orElseGet(List::of);
         return makes(SEEDS)
                 && !"".equals(environment.getProperty(SEEDS))
                 && !PropertyText.list(secrets).isEmpty()
