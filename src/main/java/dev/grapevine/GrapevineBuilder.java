@@ -722,6 +722,8 @@ public final class GrapevineBuilder {
             if (secrets != null && !secrets.isEmpty()) {
                 throw new IllegalArgumentException("Both secret(...) and tls(...) are set. Remove one of them");
             }
+            String derivedFor = tls.secretCluster().orElse(cluster);
+            Arguments.check(derivedFor.equals(cluster), "The cluster of Tls.secret must be " + cluster, derivedFor);
             return tls;
         }
         List<String> given = secrets != null ? secrets : Secrets.parse(System.getenv("GRAPEVINE_SECRET"));

@@ -133,6 +133,13 @@ class ClosedByDefaultTest {
     }
 
     @Test
+    void aSecretForAnotherClusterNameIsRefused() {
+        GrapevineBuilder copied = Grapevine.builder("orders.prod").tls(Tls.secret("orders", SECRET));
+
+        assertThatIllegalArgumentException().isThrownBy(copied::build).withMessageContaining("must be orders.prod");
+    }
+
+    @Test
     void aSecretBesideCertificatesIsRefused() {
         Path file = Path.of("tls.pem");
         GrapevineBuilder both = Grapevine.builder("orders").secret(SECRET).tls(Tls.files(file, file, file));

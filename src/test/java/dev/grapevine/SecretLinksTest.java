@@ -60,11 +60,14 @@ class SecretLinksTest extends SecureNodes {
             tokens(first).put("ann", "token").block(PATIENCE);
 
             assertRefused(started(builder("orders", "staging", first).secret(B)), MISMATCH);
-            for (String side : List.of("orders/first", "orders/staging")) {
+            assertRefused(started(builder("stock", "stock", first).secret(A)), MISMATCH);
+            for (String side : List.of("orders/first", "orders/staging", "stock/stock")) {
                 await(side, () -> nodeLog.lines().stream()
                         .anyMatch(line -> line.startsWith("[WARN] " + side) && line.endsWith(MISMATCH)));
             }
-            assertRefused(started(builder("stock", "stock", first).secret(A)), MISMATCH);
+            assertThat(nodeLog.lines())
+                    .filteredOn(line -> line.contains("connection with"))
+                    .allMatch(line -> line.endsWith(MISMATCH));
             assertRefused(started(builder("orders", "open", first)), "without TLS");
             Grapevine second = ready(builder("orders", "second", first).secret(A));
 
@@ -86,6 +89,24 @@ class SecretLinksTest extends SecureNodes {
 
         assertThat(tokens(joiner).get("ann")).isEqualTo("token");
         assertThat(foreign.members()).hasSize(1);
+    }
+
+    @Test
+    @Tag("ci")
+    void nodesThatStartTogetherIgnoreAnotherClusterButNotTheirOwnWithAnotherSecret() {
+        Grapevine running = ready(builder("stock", "running").secret(B));
+        Grapevine mistaken = started(builder("stock", "mistaken", running).secret(A));
+        Grapevine alsoMistaken =
+                started(builder("stock", "mistaken", running, mistaken).secret(A));
+        awaitSizes(List.of(mistaken, alsoMistaken), 2);
+        Grapevine first = started(builder("orders", "first", running).secret(A));
+        assertRefused(first, MISMATCH);
+
+        ready(builder("orders", "second", running, first).secret(A));
+
+        first.ready().block(PATIENCE);
+        assertRefused(mistaken, MISMATCH);
+        assertRefused(alsoMistaken, MISMATCH);
     }
 
     @Test

@@ -7,11 +7,11 @@ import java.util.regex.Pattern;
 public final class Arguments {
 
     private static final Pattern AROUND =
-            Pattern.compile("^[\\s\\p{Z}\\p{Pi}\\p{Pf}\"']+|[\\s\\p{Z}\\p{Pi}\\p{Pf}\"']+$");
+            Pattern.compile("^[\\s\\p{Z}\\p{Pi}\\p{Pf}\\uFEFF\"']+|[\\s\\p{Z}\\p{Pi}\\p{Pf}\\uFEFF\"']+$");
 
     private Arguments() {}
 
-    /** Strips the white space and the quotes that an env file or an editor leaves around a value. */
+    /** Strips the white space, quotes and byte order mark that an env file or an editor leaves around a value. */
     public static String unquote(String text) {
         return AROUND.matcher(text).replaceAll("");
     }

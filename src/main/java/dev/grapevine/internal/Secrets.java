@@ -16,8 +16,9 @@ public final class Secrets {
 
     public static final String HOW_TO_CREATE = "Create one with: openssl rand -base64 32";
 
-    /** The syntax of Spring, Kubernetes, a shell and Helm. A variable's name can be long enough, but is no secret. */
-    private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{|\\$\\([\\w.-]+\\)|^\\$[A-Z0-9_]+$|\\{\\{.*}}");
+    /** A variable or a reference to a store of secrets. Its text can be long enough, but is easy to guess. */
+    private static final Pattern PLACEHOLDER = Pattern.compile(
+            "\\$\\{.*}|\\$\\([\\w.-]+\\)|^\\$[A-Z0-9_]+$|\\{\\{.*}}|^(\\w+://|arn:|vault:|@Microsoft\\.KeyVault)");
 
     private Secrets() {}
 

@@ -51,7 +51,7 @@ final class PropertyInspector {
             "grapevine\\.(seeds|advertise|zone|\\w+-[\\w-]+|(membership|links|gossip|topics|maps)\\..*)");
 
     private static final Pattern NOISE = Pattern.compile("^spring|[^a-z0-9]");
-    private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([\\w.-]+)");
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([\\w.-]+)(?=.*})");
     private static final Pattern VARIABLE = Pattern.compile("\\$\\([\\w.-]+\\)|\\$[A-Z][A-Z0-9_]+\\b");
     private static final Pattern COMMENT = Pattern.compile("\\s#");
 
@@ -104,6 +104,7 @@ final class PropertyInspector {
                 .toList();
         written.stream()
                 .filter(each -> !referenced.contains(each.getName()))
+                .filter(each -> !SecretProperty.isVariableInFile(each.getName(), environment))
                 .filter(each -> !SERVICE_LINK
                         .matcher(each.getName() + "=" + each.getValue())
                         .matches())

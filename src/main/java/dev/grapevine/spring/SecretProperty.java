@@ -4,6 +4,7 @@ import dev.grapevine.internal.Arguments;
 import dev.grapevine.internal.Secrets;
 import java.util.List;
 import java.util.stream.Stream;
+import org.springframework.boot.context.properties.bind.BindResult;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.handler.IgnoreErrorsBindHandler;
@@ -18,12 +19,19 @@ final class SecretProperty {
 
     static final String NAME = "grapevine.secret";
 
+    /** Spring binds this name only in the environment, but people also import it from an env file or a config tree. */
+    private static final String VARIABLE = "GRAPEVINE_SECRET";
+
     private SecretProperty() {}
+
+    static boolean isVariableInFile(ConfigurationPropertyName name, Environment environment) {
+        return name.toString().equals("grapevinesecret") && environment.containsProperty(VARIABLE);
+    }
 
     /** Returns the validated secrets, of which there may be none. */
     static List<String> read(Environment environment) {
         try {
-            return Secrets.parse(values(environment, NAME).toArray(String[]::new));
+            return Secrets.parse(values(environment).toArray(String[]::new));
         } catch (IllegalArgumentException invalid) {
             throw new GrapevineBindException(invalid);
         }
@@ -36,7 +44,7 @@ final class SecretProperty {
     /** Fails if a secret is set in a way that Spring ignores, which could leave the port open, or rejects and prints. */
     static void checkSpelling(Environment environment) {
         for (String name : List.of("grapevine.secrets", "grapevine.tls.secret", "grapevine.tls.secrets")) {
-            if (!values(environment, name).isEmpty()) {
+            if (!bind(environment, name).orElseGet(List::of).isEmpty()) {
                 throw failure("The property '" + name + "' is unknown. Write '" + NAME + "'");
             }
         }
@@ -47,15 +55,18 @@ final class SecretProperty {
         return ConfigurationPropertyName.adapt(key.replace('_', '.'), '.')
                         .toString()
                         .startsWith(NAME)
-                || values(environment, NAME).stream()
+                || values(environment).stream()
                         .flatMap(entry -> Stream.of(entry.split(",", -1)))
                         .map(Arguments::unquote)
                         .anyMatch(secret -> !secret.isEmpty() && value.contains(secret));
     }
 
-    private static List<String> values(Environment environment, String name) {
-        return Binder.get(environment)
-                .bind(name, Bindable.listOf(String.class), new IgnoreErrorsBindHandler())
-                .orElseGet(List::of);
+    private static List<String> values(Environment environment) {
+        return bind(environment, NAME)
+                .orElseGet(() -> List.of(environment.resolvePlaceholders("${" + VARIABLE + ":}")));
+    }
+
+    private static BindResult<List<String>> bind(Environment environment, String name) {
+        return Binder.get(environment).bind(name, Bindable.listOf(String.class), new IgnoreErrorsBindHandler());
     }
 }

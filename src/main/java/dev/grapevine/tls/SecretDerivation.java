@@ -17,6 +17,7 @@ import java.security.spec.NamedParameterSpec;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.Supplier;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 
@@ -24,10 +25,10 @@ import javax.crypto.spec.PBEKeySpec;
  * Derives an Ed25519 key and a self-signed certificate from a secret and a cluster name. The signature is deterministic,
  * so all members derive the same certificate. Each of its bytes is part of the wire format.
  */
-final class SecretDerivation {
+record SecretDerivation(String cluster, TlsMaterial material) implements Supplier<TlsMaterial> {
 
     /** The subject and the DNS name of every derived certificate. */
-    static final String NAME = "grapevine-secret";
+    private static final String NAME = "grapevine-secret";
 
     private static final int ITERATIONS = 10_000;
 
@@ -44,10 +45,13 @@ final class SecretDerivation {
     private static final byte[] COMMON_NAME = HexFormat.of().parseHex("0603550403");
     private static final byte[] SUBJECT_ALT_NAME = HexFormat.of().parseHex("0603551d11");
 
-    private SecretDerivation() {}
+    @Override
+    public TlsMaterial get() {
+        return material;
+    }
 
-    /** Returns material that presents the certificate of the first secret, and trusts those of all. */
-    static TlsMaterial material(String cluster, List<String> secrets) {
+    /** Derives material that presents the certificate of the first secret, and trusts those of all. */
+    static SecretDerivation of(String cluster, List<String> secrets) {
         try {
             List<KeyPair> keys = new ArrayList<>();
             List<X509Certificate> certificates = new ArrayList<>();
@@ -56,7 +60,8 @@ final class SecretDerivation {
                 keys.add(key);
                 certificates.add(certificate(key));
             }
-            return new TlsMaterial(keys.get(0).getPrivate(), certificates.subList(0, 1), certificates);
+            return new SecretDerivation(
+                    cluster, new TlsMaterial(keys.get(0).getPrivate(), certificates.subList(0, 1), certificates));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException(
                     "A secret requires the JDK's PBKDF2 and Ed25519 (module jdk.crypto.ec): " + e.getMessage(), e);

@@ -108,7 +108,7 @@ public final class Tls {
      * Creates the configuration of {@code GrapevineBuilder.secret}, for use with {@link #withMode}, {@link #withAdmission}
      * or a custom transport. The only name in each certificate is {@code grapevine-secret}.
      *
-     * @param cluster the cluster name, which is part of the derived key
+     * @param cluster the builder's cluster name, which is part of the derived key
      * @param secrets at least one secret, as for the builder
      * @return a configuration in {@link Mode#REQUIRED} mode
      * @throws IllegalArgumentException if there is no secret, or one is invalid
@@ -119,8 +119,7 @@ public final class Tls {
         if (parsed.isEmpty()) {
             throw new IllegalArgumentException("The secret is empty. " + Secrets.HOW_TO_CREATE);
         }
-        TlsMaterial derived = SecretDerivation.material(cluster, parsed);
-        return of(() -> derived).withProtocols(List.of("TLSv1.3"));
+        return of(SecretDerivation.of(cluster, parsed)).withProtocols(List.of("TLSv1.3"));
     }
 
     /**
@@ -235,6 +234,16 @@ public final class Tls {
      */
     public Tls withCiphers(Collection<String> enabled) {
         return new Tls(material, mode, peerNames, admits, warning, protocols, List.copyOf(enabled));
+    }
+
+    /**
+     * Returns the cluster name with which the key was derived from a {@linkplain #secret secret}.
+     *
+     * @hidden
+     * @return the name, or empty for certificates
+     */
+    public Optional<String> secretCluster() {
+        return material instanceof SecretDerivation derived ? Optional.of(derived.cluster()) : Optional.empty();
     }
 
     /** {@return the enabled protocol versions} */

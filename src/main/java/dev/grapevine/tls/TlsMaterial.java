@@ -62,16 +62,6 @@ public record TlsMaterial(PrivateKey key, List<X509Certificate> chain, List<X509
     }
 
     /**
-     * Returns whether the key and certificates are derived from a {@linkplain Tls#secret secret}.
-     *
-     * @hidden
-     * @return {@code false} for certificates of a CA
-     */
-    public boolean isFromSecret() {
-        return names().contains(SecretDerivation.NAME);
-    }
-
-    /**
      * Returns the earliest expiry time in the chain, including its trusted CA. After that time, peers reject this
      * member.
      *

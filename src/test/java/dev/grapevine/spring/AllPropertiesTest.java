@@ -372,7 +372,8 @@ class AllPropertiesTest {
                 ? binder.bind(key.replaceFirst("\\.key$", ""), Bindable.mapOf(String.class, String.class))
                         .orElse(Map.of())
                         .containsKey("key")
-                : binder.bind(key, String.class).isBound();
+                : binder.bind(key, String.class).isBound()
+                        || (key.equals(SecretProperty.NAME) && environment.containsProperty("GRAPEVINE_SECRET"));
     }
 
     private static List<String> warnings(ConfigurableEnvironment environment) {

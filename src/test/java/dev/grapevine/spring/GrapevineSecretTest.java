@@ -68,8 +68,19 @@ class GrapevineSecretTest {
     }
 
     @Test
-    void anEmptySecretIsNone() {
-        runner.withPropertyValues("grapevine.secret= ")
+    void theVariableAlsoCountsInAnImportedFileAndMayContainAnySymbol(CapturedOutput output) {
+        runner.withPropertyValues("GRAPEVINE_SECRET=!${" + A)
+                .run(context -> assertThat(context.getBean(Grapevine.class).currentTls())
+                        .isPresent());
+        runner.withPropertyValues("grapevine.secret=!${" + A)
+                .run(context -> assertThat(context).hasNotFailed());
+        assertThat(output).doesNotContain("grapevinesecret", A.substring(0, 8));
+    }
+
+    @Test
+    void anEmptySecretIsNoneAndOverridesTheVariable() {
+        withVariables(Map.of("GRAPEVINE_SECRET", A))
+                .withPropertyValues("grapevine.secret= ")
                 .run(context -> assertThat(context.getBean(Grapevine.class).currentTls())
                         .isEmpty());
     }

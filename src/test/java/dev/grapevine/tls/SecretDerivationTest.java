@@ -3,10 +3,16 @@ package dev.grapevine.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.grapevine.transport.rsocket.tls.TlsCredentials;
+import io.netty.buffer.ByteBufAllocator;
 import java.security.cert.CertificateEncodingException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import java.util.stream.IntStream;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +43,17 @@ class SecretDerivationTest {
     }
 
     @Test
+    void theServerNameOfAClusterNeverChanges() {
+        Tls tls = Tls.secret("orders", A);
+        SSLEngine dialler = new TlsCredentials(tls, tls.material(), Duration.ofSeconds(5), () -> Instant.EPOCH)
+                .handler(true, ByteBufAllocator.DEFAULT, 1024)
+                .engine();
+
+        assertThat(dialler.getSSLParameters().getServerNames())
+                .containsExactly(new SNIHostName("grapevine-12c500ed-0b78-3910-9fb4-6af0f246be87"));
+    }
+
+    @Test
     void theKeyDependsOnTheSecretAndTheClusterName() {
         assertThat(List.of(material(A), material(B), Tls.secret("Orders", A).material()))
                 .map(material -> material.chain().get(0).getPublicKey())
@@ -55,7 +72,8 @@ class SecretDerivationTest {
 
     @Test
     void whiteSpaceQuotesAndEmptyEntriesAreIgnored() {
-        assertThat(material("\" " + B + " ,\u00a0" + A + ",\"\r\n", "", A)).isEqualTo(material(B, A));
+        assertThat(material("\ufeff\" " + B + " ,\u00a0" + A + ",\"\r\n", "", A))
+                .isEqualTo(material(B, A));
     }
 
     @ParameterizedTest
@@ -67,6 +85,7 @@ class SecretDerivationTest {
                     $(THE_SECRET_OF_THE_ORDERS_SERVICE_IN_STAGING) | unresolved placeholder
                     $THE_SECRET_OF_THE_ORDERS_SERVICE_IN_STAGING   | unresolved placeholder
                     {{ .Values.orders.staging.grapevineSecret }}   | unresolved placeholder
+                    arn:aws:ssm:eu-west-1:1234:parameter/orders    | unresolved placeholder
                     """)
     void anInvalidSecretIsRefusedWithoutBeingQuoted(String secret, String cause) {
         assertThatIllegalArgumentException()

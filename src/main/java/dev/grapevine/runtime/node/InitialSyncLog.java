@@ -137,7 +137,8 @@ final class InitialSyncLog {
     private void refusalsChanged(List<String> reasons) {
         if (!refused && !reasons.isEmpty()) {
             log.warn(
-                    "{}: not ready because the cluster refuses this node: {}. Correct that cause. To start without"
+                    "{}: not ready because the cluster refuses this node: {}. Correct that cause. It may lie with the"
+                            + " peer, or with an outdated seed. To start without"
                             + " the cluster's data instead, set readyWhenRefused (grapevine.maps.ready-when-refused)",
                     node.get(),
                     LogSanitizer.sanitize(reasons.toString()));

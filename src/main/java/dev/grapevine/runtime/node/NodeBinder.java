@@ -110,6 +110,9 @@ public final class NodeBinder {
         status.becomeBound(resources, () -> self.describe(origin, address));
         Member described = self.member();
         node.log().bound(config.cluster(), described);
+        if (config.isConfined() && config.bind() == null) {
+            node.log().confinedByDefault();
+        }
         node.log()
                 .checkLimits(
                         config.settings().overlay().maxPeers(),

@@ -73,7 +73,13 @@ final class NodeLog {
                     "{}: TLS is optional, so the port is still open to any host that reaches it. When all members have"
                             + " the secret or their certificates, deploy without that mode (grapevine.tls.mode)",
                     node);
+        } else {
+            log.info("{}: all links use mutual TLS", node);
         }
+    }
+
+    void confinedByDefault() {
+        log.info("{}: listening only on loopback. Members on other hosts require a secret (grapevine.secret)", node);
     }
 
     /** Returns the prefix of the node's log lines. */

@@ -41,6 +41,7 @@ final class TlsSession {
     private final Sinks.Empty<Void> over = Sinks.empty();
     private @Nullable TlsCredentials security;
     private boolean hasSecret;
+    private boolean isForeign;
     private @Nullable Set<String> names;
     private List<X509Certificate> chain = List.of();
     private Consumer<TlsFailure> refused = failure -> {};
@@ -76,7 +77,7 @@ final class TlsSession {
 
     /** Verifies the peer's names after its certificate is found trusted and before any of its data is read. */
     private void verifyAfterHandshake(SslHandler handler, TlsCredentials credentials) {
-        hasSecret = credentials.material().isFromSecret();
+        hasSecret = credentials.isFromSecret();
         handler.handshakeFuture().addListener(handshake -> {
             if (handshake.isSuccess()) {
                 shown(chain(handler), credentials);
@@ -110,6 +111,7 @@ final class TlsSession {
             connection.close(LinkLoss.LOST);
         } else {
             TlsFailure failure = TlsFailure.of(error);
+            isForeign |= hasSecret && failure.isOfServerName();
             report(hasSecret ? failure.inTermsOfSecret() : failure);
         }
     }
@@ -205,6 +207,11 @@ final class TlsSession {
     /** Returns whether the peer presented a trusted certificate with an expected name. */
     boolean isSecured() {
         return names != null;
+    }
+
+    /** Returns whether the handshake has failed because the peer has a secret for another cluster name. */
+    boolean isForeign() {
+        return isForeign;
     }
 
     /** Returns the names in the peer's certificate, or null if it presented none. */

@@ -132,6 +132,7 @@ class NodeLogTest {
         assertThat(lines())
                 .containsExactly(
                         "WARN shop/till-1: not ready because the cluster refuses this node: [a: expired]. Correct that cause."
+                                + " It may lie with the peer, or with an outdated seed."
                                 + " To start without the cluster's data instead, set readyWhenRefused (grapevine.maps.ready-when-refused)",
                         "INFO shop/till-1: refusals no longer delay readiness",
                         "INFO shop/till-1: ready as the only member; it has found no other so far");

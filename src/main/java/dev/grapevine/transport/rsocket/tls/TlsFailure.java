@@ -45,9 +45,16 @@ public record TlsFailure(Distrust cause, String detail) {
                 && !CLOSED.matcher(String.valueOf(failure.getMessage())).find();
     }
 
+    /** Returns whether the acceptor has rejected the server name that the dialler sent. */
+    public boolean isOfServerName() {
+        return detail.contains("unrecognized_name") || detail.contains("Unrecognized server name");
+    }
+
     /** Rewords a rejection of either side's certificate for a member that has a secret, and knows of no CA. */
     public TlsFailure inTermsOfSecret() {
-        return cause == Distrust.UNKNOWN_AUTHORITY || detail.startsWith("the peer rejected the certificate")
+        return cause == Distrust.UNKNOWN_AUTHORITY
+                        || isOfServerName()
+                        || detail.startsWith("the peer rejected the certificate")
                 ? new TlsFailure(cause, "it has another secret or cluster name")
                 : this;
     }
