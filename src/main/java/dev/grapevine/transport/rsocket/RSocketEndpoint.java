@@ -128,7 +128,7 @@ final class RSocketEndpoint implements Endpoint {
                 ? Optional.empty()
                 : Optional.of("Listening on port " + local.getPort()
                         + " without TLS: anyone who can reach it can join the cluster and read or modify its data."
-                        + " See Tls.files or grapevine.tls.bundle");
+                        + " To close it, set a secret (grapevine.secret)");
     }
 
     /** Whether a dialled connection has reached this endpoint, which a failed TLS handshake would hide. */
