@@ -403,7 +403,7 @@ final class RollingMember {
         account.put(LIVES, node.counter(LIVES).value());
         account.put(READY, node.initialSync().isReady() ? 1L : 0L);
         account.put(HEALTHY, isHealthy() ? 1L : 0L);
-        if (System.getProperty(TLS) != null) {
+        if (node.currentTls().isPresent()) {
             account.putAll(links());
         }
         if (HAS_STORAGE) {
