@@ -107,8 +107,10 @@ public final class RoundRobinBrowser {
     EventStream open(String path, String lastId) {
         HttpRequest.Builder request =
                 HttpRequest.newBuilder().header("Accept", "text/event-stream").header("Last-Event-ID", lastId);
-        Stream<String> body =
-                send(path, request, HttpResponse.BodyHandlers.ofLines()).join().body();
+        Stream<String> body = send(path, request, HttpResponse.BodyHandlers.ofLines())
+                .join()
+                .body()
+                .map(line -> line.replaceFirst("^(\\w+:) ", "$1")); // a browser drops this optional space
         List<String> lines = new CopyOnWriteArrayList<>();
         EventStream stream = new EventStream(
                 lines, CompletableFuture.runAsync(() -> body.forEach(lines::add), task -> new Thread(task).start()));
