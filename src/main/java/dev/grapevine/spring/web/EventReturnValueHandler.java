@@ -20,7 +20,10 @@ import org.springframework.web.method.support.HandlerMethodReturnValueHandlerCom
 import org.springframework.web.method.support.ModelAndViewContainer;
 import reactor.core.publisher.Flux;
 
-/** Lets Spring MVC's own handlers write a {@code Flux} of server-sent events to a {@link NonBlockingResponse}. */
+/**
+ * Prepares a {@code Flux} for Spring MVC's own handlers. Any may contain a browser stream, and so learns of the session's
+ * end. Server-sent events are also written to a {@link NonBlockingResponse}.
+ */
 final class EventReturnValueHandler implements HandlerMethodReturnValueHandler {
 
     private final HandlerMethodReturnValueHandlerComposite handlers = new HandlerMethodReturnValueHandlerComposite();
@@ -41,10 +44,12 @@ final class EventReturnValueHandler implements HandlerMethodReturnValueHandler {
 
     @Override
     public boolean supportsReturnType(MethodParameter returnType) {
+        return bodyOf(returnType).toClass().isAssignableFrom(Flux.class);
+    }
+
+    private static ResolvableType bodyOf(MethodParameter returnType) {
         ResolvableType type = ResolvableType.forMethodParameter(returnType);
-        ResolvableType body = type.toClass() == ResponseEntity.class ? type.getGeneric() : type;
-        return body.toClass().isAssignableFrom(Flux.class)
-                && body.getGeneric().toClass().isAssignableFrom(ServerSentEvent.class);
+        return type.toClass() == ResponseEntity.class ? type.getGeneric() : type;
     }
 
     @Override
@@ -57,20 +62,25 @@ final class EventReturnValueHandler implements HandlerMethodReturnValueHandler {
             return;
         }
         HttpServletRequest request = Objects.requireNonNull(original.getNativeRequest(HttpServletRequest.class));
+        Flux<?> watched = withSessionEnd(events, request);
+        if (!bodyOf(type).getGeneric().toClass().isAssignableFrom(ServerSentEvent.class)) {
+            handlers.handleReturnValue(withBody(value, watched), type, container, original);
+            return;
+        }
         NonBlockingResponse response = new NonBlockingResponse(
                 request, Objects.requireNonNull(original.getNativeResponse(HttpServletResponse.class)));
         Flux<?> limited = request.getProtocol().startsWith("HTTP/1") // later versions share connections
-                ? connections.apply(events, () -> response.setHeader(HttpHeaders.CONNECTION, "close"))
-                : events;
-        Flux<?> paced = response.pace(views.apply(withSessionEnd(limited, request), type));
-        handlers.handleReturnValue(
-                value instanceof ResponseEntity<?> entity
-                        ? new ResponseEntity<>(paced, entity.getHeaders(), entity.getStatusCode())
-                        : paced,
-                type,
-                container,
-                new ServletWebRequest(request, response));
+                ? connections.apply(watched, () -> response.setHeader(HttpHeaders.CONNECTION, "close"))
+                : watched;
+        Flux<?> paced = response.pace(views.apply(limited, type));
+        handlers.handleReturnValue(withBody(value, paced), type, container, new ServletWebRequest(request, response));
         response.start();
+    }
+
+    private static Object withBody(@Nullable Object value, Flux<?> body) {
+        return value instanceof ResponseEntity<?> entity
+                ? new ResponseEntity<>(body, entity.getHeaders(), entity.getStatusCode())
+                : body;
     }
 
     /** Spring MVC has already loaded the session, to look for flash attributes. */

@@ -131,6 +131,11 @@ public class LoginApplication {
             return news.events(id);
         }
 
+        @GetMapping("/texts")
+        Flux<String> texts() {
+            return news.resume(null).map(event -> event.kind().name());
+        }
+
         @GetMapping("/flags")
         Flux<ServerSentEvent<?>> flags() {
             return streams.merge(flags.named("flags")).events((String) null);

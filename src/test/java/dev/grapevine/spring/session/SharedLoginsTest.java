@@ -215,8 +215,9 @@ class SharedLoginsTest {
         browser.get("/csrf");
         EventStream beforeLogin = browser.open("/news", "");
         browser.login();
-        List<EventStream> own =
-                ports.stream().map(port -> browser.open("/flags", "")).toList();
+        List<EventStream> own = Stream.of("/flags", "/flags", "/flags", "/texts") // one instance after the other
+                .map(path -> browser.open(path, ""))
+                .toList();
         List<CompletableFuture<Integer>> sockets =
                 type() == WebApplicationType.REACTIVE ? List.of(browser.connect(ports.get(1), "/socket")) : List.of();
         publish("before");
