@@ -93,20 +93,23 @@ class SecretLinksTest extends SecureNodes {
 
     @Test
     @Tag("ci")
-    void nodesThatStartTogetherIgnoreAnotherClusterButNotTheirOwnWithAnotherSecret() {
+    void nodesThatStartTogetherIgnoreAnotherClusterButNotTheirOwnWithAnotherSecretOrName() {
         Grapevine running = ready(builder("stock", "running").secret(B));
         Grapevine mistaken = started(builder("stock", "mistaken", running).secret(A));
         Grapevine alsoMistaken =
                 started(builder("stock", "mistaken", running, mistaken).secret(A));
-        awaitSizes(List.of(mistaken, alsoMistaken), 2);
+        Grapevine renamed = started(builder("stock.prod", "renamed", running).secret(B));
+        Grapevine alsoRenamed =
+                started(builder("stock.prod", "renamed", running, renamed).secret(B));
+        List<Grapevine> ownPairs = List.of(mistaken, alsoMistaken, renamed, alsoRenamed);
+        awaitSizes(ownPairs, 2);
         Grapevine first = started(builder("orders", "first", running).secret(A));
         assertRefused(first, MISMATCH);
 
         ready(builder("orders", "second", running, first).secret(A));
 
         first.ready().block(PATIENCE);
-        assertRefused(mistaken, MISMATCH);
-        assertRefused(alsoMistaken, MISMATCH);
+        ownPairs.forEach(node -> assertRefused(node, MISMATCH));
     }
 
     @Test

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 public final class Secrets {
 
     /** Whoever reaches the port gets the public key, and can test guesses offline. */
-    public static final int MIN_LENGTH = 32;
+    private static final int MIN_LENGTH = 32;
 
-    public static final int MAX_SECRETS = 8;
+    private static final int MAX_SECRETS = 8;
 
     public static final String HOW_TO_CREATE = "Create one with: openssl rand -base64 32";
 

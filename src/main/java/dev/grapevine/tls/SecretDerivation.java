@@ -17,15 +17,20 @@ import java.security.spec.NamedParameterSpec;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Supplier;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLParameters;
 
 /**
  * Derives an Ed25519 key and a self-signed certificate from a secret and a cluster name. The signature is deterministic,
  * so all members derive the same certificate. Each of its bytes is part of the wire format.
+ *
+ * @param hints a label for each secret that does not depend on the cluster name, and is too short to confirm a guess
  */
-record SecretDerivation(String cluster, TlsMaterial material) implements Supplier<TlsMaterial> {
+record SecretDerivation(String cluster, TlsMaterial material, List<String> hints) implements Supplier<TlsMaterial> {
 
     /** The subject and the DNS name of every derived certificate. */
     private static final String NAME = "grapevine-secret";
@@ -50,29 +55,47 @@ record SecretDerivation(String cluster, TlsMaterial material) implements Supplie
         return material;
     }
 
+    /**
+     * Lets an acceptor reject the server name of a dialler that shares neither its cluster name nor a secret. Only such a
+     * peer is certainly foreign: one that shares either may be a misconfigured member, whose rollout must stop.
+     */
+    void identify(SSLParameters parameters) {
+        String name = "grapevine-" + UUID.nameUUIDFromBytes(cluster.getBytes(UTF_8));
+        parameters.setServerNames(List.of(new SNIHostName(name + "." + hints.get(0))));
+        parameters.setSNIMatchers(
+                List.of(SNIHostName.createSNIMatcher(name + "\\..*|.*\\.(" + String.join("|", hints) + ")")));
+    }
+
     /** Derives material that presents the certificate of the first secret, and trusts those of all. */
     static SecretDerivation of(String cluster, List<String> secrets) {
         try {
             List<KeyPair> keys = new ArrayList<>();
             List<X509Certificate> certificates = new ArrayList<>();
+            List<String> hints = new ArrayList<>();
             for (String secret : secrets) {
+                hints.add("s" + HexFormat.of().formatHex(stretch(secret, "grapevine hint 1"), 0, 2));
                 KeyPair key = key(cluster, secret);
                 keys.add(key);
                 certificates.add(certificate(key));
             }
             return new SecretDerivation(
-                    cluster, new TlsMaterial(keys.get(0).getPrivate(), certificates.subList(0, 1), certificates));
+                    cluster,
+                    new TlsMaterial(keys.get(0).getPrivate(), certificates.subList(0, 1), certificates),
+                    hints);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException(
                     "A secret requires the JDK's PBKDF2 and Ed25519 (module jdk.crypto.ec): " + e.getMessage(), e);
         }
     }
 
-    private static KeyPair key(String cluster, String secret) throws GeneralSecurityException {
-        byte[] salt = ("grapevine link key 1/" + cluster).getBytes(UTF_8);
-        byte[] seed = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
-                .generateSecret(new PBEKeySpec(secret.toCharArray(), salt, ITERATIONS, 256))
+    private static byte[] stretch(String secret, String salt) throws GeneralSecurityException {
+        return SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
+                .generateSecret(new PBEKeySpec(secret.toCharArray(), salt.getBytes(UTF_8), ITERATIONS, 256))
                 .getEncoded();
+    }
+
+    private static KeyPair key(String cluster, String secret) throws GeneralSecurityException {
+        byte[] seed = stretch(secret, "grapevine link key 1/" + cluster);
         // Only a generator computes the public key. The JDK's own takes the 32 bytes of RFC 8032 from this source.
         KeyPairGenerator generator = KeyPairGenerator.getInstance("Ed25519", "SunEC");
         generator.initialize(NamedParameterSpec.ED25519, new SecureRandom() {

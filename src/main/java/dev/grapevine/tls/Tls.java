@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -244,6 +245,18 @@ public final class Tls {
      */
     public Optional<String> secretCluster() {
         return material instanceof SecretDerivation derived ? Optional.of(derived.cluster()) : Optional.empty();
+    }
+
+    /**
+     * Sets the server name that members with a {@linkplain #secret secret} send and accept.
+     *
+     * @hidden
+     * @param parameters the parameters of a new connection
+     */
+    public void identify(SSLParameters parameters) {
+        if (material instanceof SecretDerivation derived) {
+            derived.identify(parameters);
+        }
     }
 
     /** {@return the enabled protocol versions} */

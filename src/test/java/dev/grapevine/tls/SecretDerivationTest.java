@@ -50,7 +50,7 @@ class SecretDerivationTest {
                 .engine();
 
         assertThat(dialler.getSSLParameters().getServerNames())
-                .containsExactly(new SNIHostName("grapevine-12c500ed-0b78-3910-9fb4-6af0f246be87"));
+                .containsExactly(new SNIHostName("grapevine-12c500ed-0b78-3910-9fb4-6af0f246be87.s1c65"));
     }
 
     @Test

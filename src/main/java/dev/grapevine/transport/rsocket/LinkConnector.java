@@ -284,7 +284,7 @@ final class LinkConnector {
         if (connection.end().loss() == LinkLoss.MALFORMED) {
             return refused(DialFailure.NOT_A_PEER, "the remote process does not use the Grapevine protocol");
         }
-        // To a node that is alone, it may be its own cluster under an earlier name, and so counts as a refusal.
+        // To a node that is alone, it may be its own cluster under earlier settings, and so counts as a refusal.
         if (refusal != null && connection.tls().isForeign() && handshake.otherMembers() > 0) {
             return refused(DialFailure.FOREIGN_CLUSTER, refusal.detail());
         }

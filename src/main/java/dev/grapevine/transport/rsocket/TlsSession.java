@@ -209,7 +209,7 @@ final class TlsSession {
         return names != null;
     }
 
-    /** Returns whether the handshake has failed because the peer has a secret for another cluster name. */
+    /** Returns whether the handshake has failed because the peer has both another secret and another cluster name. */
     boolean isForeign() {
         return isForeign;
     }

@@ -8,17 +8,14 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
@@ -118,17 +115,9 @@ public final class TlsCredentials {
         SSLEngine engine = handler.engine();
         SSLParameters parameters = engine.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm(null);
-        tls.secretCluster().map(TlsCredentials::serverName).ifPresent(name -> {
-            parameters.setServerNames(List.of(new SNIHostName(name)));
-            parameters.setSNIMatchers(List.of(SNIHostName.createSNIMatcher(name)));
-        });
+        tls.identify(parameters);
         engine.setSSLParameters(parameters);
         return handler;
-    }
-
-    /** Lets an acceptor signal that it belongs to another cluster, which a certificate from a secret does not show. */
-    private static String serverName(String cluster) {
-        return "grapevine-" + UUID.nameUUIDFromBytes(cluster.getBytes(StandardCharsets.UTF_8));
     }
 
     public boolean isFromSecret() {
