@@ -94,7 +94,7 @@ final class DefaultGrapevine implements Grapevine {
     private final NodeShutdown shutdown;
     private final NodeBinder binder;
 
-    DefaultGrapevine(NodeConfig config, GrapevineTracing tracing) {
+    DefaultGrapevine(NodeConfig config, GrapevineTracing tracing, boolean retiresAbsentMembers) {
         NodeComponents node = NodeComponents.of(config);
         this.config = config;
         this.tracing = tracing;
@@ -115,6 +115,9 @@ final class DefaultGrapevine implements Grapevine {
                 new BucketNodeAdapter(node, Mono.defer(this::synced)), config.rateLimitMemory(), node.observer());
         this.shutdown = new NodeShutdown(node, leases, atomicMaps, buckets);
         this.binder = new NodeBinder(node, shutdown);
+        if (retiresAbsentMembers) {
+            joiner.retireAbsentMembersWhenReady(Mono.defer(this::synced));
+        }
     }
 
     @Override
@@ -249,12 +252,20 @@ final class DefaultGrapevine implements Grapevine {
 
     @Override
     public Flux<Quorum> quorum() {
+        views.quorum().track();
         return views.quorum().changes(delivery);
     }
 
     @Override
     public Quorum currentQuorum() {
+        views.quorum().track();
         return views.quorum().current();
+    }
+
+    @Override
+    public Optional<Quorum> trackedQuorum() {
+        return Optional.ofNullable(views.quorum().absence().voting())
+                .map(voting -> views.quorum().current());
     }
 
     @Override
@@ -311,19 +322,18 @@ final class DefaultGrapevine implements Grapevine {
 
     @Override
     public Leases leases(Replicas rule) {
-        return leases.leases(checked(rule));
+        return leases.leases(tracked(rule));
     }
 
     @Override
     public <K, V> AtomicMap<K, V> atomicMap(
             String name, Codec<K> keys, Codec<V> values, Replicas rule, AtomicMapOptions options) {
-        return atomicMaps.open(name, keys, values, checked(rule), options);
+        return atomicMaps.open(name, keys, values, tracked(rule), options);
     }
 
-    private Replicas checked(Replicas rule) {
-        if (rule.needsExpected() && config.expectedMembers() == 0) {
-            throw new IllegalStateException(
-                    "Cannot compute " + rule + ": expectedMembers (grapevine.expected-members) is not set");
+    private Replicas tracked(Replicas rule) {
+        if (rule.needsExpected()) {
+            views.quorum().track();
         }
         return rule;
     }

@@ -171,10 +171,10 @@ public interface Grapevine extends AutoCloseable {
      * <p>Without acknowledgements, the node does not see messages inside operators such as {@code flatMap}, and does
      * not wait for a subscriber that stalls.
      *
-     * <p>Under {@code majority()}, locks and scheduled runs keep their leases while a majority answers. This node
-     * counts toward that majority if the cluster had at most {@code expectedMembers}, until another member joins. If
-     * all members have left, most must still be draining. A member without work stops immediately, so the last work may
-     * then lose its lease after 8.5 s.
+     * <p>Under {@code majority()}, locks and scheduled runs keep their leases while a majority answers. If all members
+     * have left, those that still drain answer each other. With {@code expectedMembers} above one, most of that number
+     * must then still be draining, or the last work loses its lease after 8.5 s. Until another member joins, this node
+     * also counts toward the majority of a cluster that had at most that size.
      *
      * @return a {@code Mono} that completes when the handlers and calls have ended, or have been cancelled at the timeout
      */
@@ -333,43 +333,36 @@ public interface Grapevine extends AutoCloseable {
     List<Comparison> latestComparisons();
 
     /**
-     * Streams whether a majority of the {@linkplain GrapevineBuilder#expectedMembers expected members} is present.
+     * Streams whether a {@linkplain Replicas#majority majority} of the voters is present.
      *
      * @return the current quorum state, followed by each change
-     * @throws IllegalStateException if {@code expectedMembers} is not set
      */
     Flux<Quorum> quorum();
 
     /**
-     * Returns whether a majority of the expected members is present.
+     * Returns whether a majority of the voters is present.
      *
      * @return the latest element of {@link #quorum()}
-     * @throws IllegalStateException if {@code expectedMembers} is not set
      */
     Quorum currentQuorum();
 
     /**
-     * Declares that the members which were killed will not return, so that they no longer count toward a majority.
+     * Returns the quorum for monitoring. Unlike {@link #currentQuorum()}, this is not itself a use of majorities, from
+     * which on the cluster keeps track of its voters.
      *
-     * <p>A majority does this by itself. Call it, on any one member, only if half or more of the members were lost together,
-     * and <b>only if they have stopped</b>: behind a partition they could keep a majority of their own. Members that are
-     * still listed in {@link #members()} are not affected, and a majority remains one of at least the expected members.
+     * @return the current quorum, or empty while no member uses majorities
+     * @since 0.10.0
+     */
+    Optional<Quorum> trackedQuorum();
+
+    /**
+     * Declares that no member runs besides those in {@link #members()}, so that these continue without a majority of the
+     * earlier voters. The absent voters are retired. If no voter remains, the present members found a voter set, even
+     * while seeds are silent.
      *
-     * <p>Without this call, the majority returns when as many members run as before. It is also lost in these cases:
-     *
-     * <ul>
-     *   <li>Fewer than half are killed, but others leave within seconds, until the killed members are half.
-     *   <li>One of three is lost. Another restarts without a complete directory, after a crash or before the first is
-     *       retired. The majority returns with a third member.
-     *   <li>One of three returns from a partition in which it was replaced, and another is killed before the two have
-     *       synced. Three members must run besides the one that returned.
-     *   <li>With storage, half are lost, and a replacement restarts before it votes. The cluster must regain its size
-     *       without that replacement.
-     *   <li>With storage, all members stop one by one, and only those that stopped first return. The members with the
-     *       newer state must return too.
-     *   <li>Only a majority returns from a power cut under the default sync policy. It waits up to an hour for the
-     *       rest.
-     * </ul>
+     * <p>Call it on any one member, if {@link Quorum#advice()} names members that will not return, and <b>only if they
+     * have stopped</b>: behind a partition they could keep a majority of their own. A majority remains more than half of
+     * {@code expectedMembers}.
      *
      * <p>After this call, a majority read can miss confirmed writes that only the retired members hold.
      *
@@ -483,13 +476,22 @@ public interface Grapevine extends AutoCloseable {
     <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options);
 
     /**
+     * Opens the leases, for a leader, locks and run-once schedules, under {@link Replicas#majority()}.
+     *
+     * @return the leases
+     * @since 0.10.0
+     */
+    default Leases leases() {
+        return leases(Replicas.majority());
+    }
+
+    /**
      * Opens the leases, for a leader, locks and run-once schedules. Use the same rule on all members.
      *
      * @param rule {@link Replicas#majority()}, under which a partition has at most one holder, or {@link Replicas#all()},
      *     under which each side has one and a single member suffices
      * @return the leases
      * @throws IllegalArgumentException for any other rule
-     * @throws IllegalStateException for a majority, if {@code expectedMembers} is not set
      */
     Leases leases(Replicas rule);
 
@@ -622,6 +624,19 @@ public interface Grapevine extends AutoCloseable {
     ReplicatedCounter counter(String name);
 
     /**
+     * Opens an atomic map with string keys, under {@link Replicas#majority()}.
+     *
+     * @param name the name
+     * @param values the codec for the values
+     * @param <V> the value type
+     * @return the map
+     * @since 0.10.0
+     */
+    default <V> AtomicMap<String, V> atomicMap(String name, Codec<V> values) {
+        return atomicMap(name, values, Replicas.majority());
+    }
+
+    /**
      * Opens an atomic map with string keys, as {@link #atomicMap(String, Codec, Codec, Replicas, AtomicMapOptions)} does.
      *
      * @param name the name
@@ -680,7 +695,6 @@ public interface Grapevine extends AutoCloseable {
      * @param <V> the value type
      * @return the map
      * @throws IllegalArgumentException for any other rule, or if the name is open with another type, value codec or rule
-     * @throws IllegalStateException for a majority, if {@code expectedMembers} is not set
      * @since 0.9.0
      */
     <K, V> AtomicMap<K, V> atomicMap(

@@ -86,6 +86,7 @@ public final class GrapevineBuilder {
     private @Nullable SeedRegistry seedRegistry;
     private boolean local;
     private int expectedMembers;
+    private boolean retiresAbsentMembers;
     private String zone = "";
     private Map<String, String> metadata = Map.of();
     private @Nullable MemberId memberId;
@@ -263,10 +264,10 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Sets the expected cluster size, so that the smaller side of a network partition never counts as a
-     * {@linkplain dev.grapevine.replicated.Replicas#majority majority}. If more members run, the cluster learns their
-     * number. With storage, a member with a new directory waits for this many members before it is ready. By default
-     * it is not set, and operations that need a majority fail.
+     * Sets a floor for the number of voters: a {@linkplain dev.grapevine.replicated.Replicas#majority majority} is then
+     * also more than half of this number. Above 1, the seeds and closed ports no longer decide who may continue, so half
+     * of the voters never do. With storage, a member with a new directory waits for this many members before it is
+     * ready. By default there is no floor.
      *
      * @param members at least 1, and the same on all members
      * @return this builder
@@ -276,6 +277,19 @@ public final class GrapevineBuilder {
             throw new IllegalArgumentException("expectedMembers must be at least 1, but was " + members);
         }
         this.expectedMembers = members;
+        return this;
+    }
+
+    /**
+     * Sets whether the node calls {@link Grapevine#retireAbsentMembers()} if it lacks a majority when it becomes ready.
+     * Set it for one start only, and only if the absent members have stopped. The default is false.
+     *
+     * @param retire whether to continue without the absent members
+     * @return this builder
+     * @since 0.10.0
+     */
+    public GrapevineBuilder retireAbsentMembers(boolean retire) {
+        this.retiresAbsentMembers = retire;
         return this;
     }
 
@@ -714,7 +728,7 @@ public final class GrapevineBuilder {
                 used,
                 ownEnvironment == null,
                 observer);
-        return new DefaultGrapevine(config, tracing);
+        return new DefaultGrapevine(config, tracing, retiresAbsentMembers);
     }
 
     private @Nullable Tls effectiveTls() {

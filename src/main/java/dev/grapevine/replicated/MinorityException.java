@@ -11,16 +11,9 @@ public final class MinorityException extends IllegalStateException {
      * Creates the exception for a map.
      *
      * @param map the map's name
-     * @param quorum the numbers of present and expected members
+     * @param quorum the state that lacks a majority
      */
     public MinorityException(String map, Quorum quorum) {
-        super("Cannot write to map '" + map + "' without a majority: only " + quorum.present() + of(quorum)
-                + " are present, since " + quorum.since());
-    }
-
-    private static String of(Quorum quorum) {
-        return quorum.present() > quorum.expected() / 2
-                ? " members, at most half of those that ran together and have not left or been retired,"
-                : " of " + quorum.expected() + " expected members";
+        super("Cannot write to map '" + map + "' without a majority, since " + quorum.since() + ". " + quorum.advice());
     }
 }

@@ -35,8 +35,9 @@ public final class Replicas {
     }
 
     /**
-     * Returns a level that waits for a majority quorum: more than half of the expected members, or of those that
-     * have joined and have neither left nor been retired, if there are more of those.
+     * Returns a level that waits for a majority quorum: more than half of the voters, which are the members that
+     * have joined and have neither left nor been retired. The cluster keeps track of them from its first use of a
+     * majority.
      *
      * <p>Any two majorities intersect, so a member that {@linkplain ReplicatedMap#caughtUp catches up} with one sees
      * every write that another has applied.
@@ -44,7 +45,7 @@ public final class Replicas {
      * <p>The call first waits until the node is ready. See {@code docs/reference/leases.md#exceptions-to-majorities} for
      * the limits of the guarantee.
      *
-     * @return the consistency level; a node rejects it unless the expected number of members is configured
+     * @return the consistency level
      */
     public static Replicas majority() {
         return MAJORITY;

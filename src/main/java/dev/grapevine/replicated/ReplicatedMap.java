@@ -52,11 +52,8 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * Reads a key, and sees every write that has completed through {@link #withReadYourWrites()} on any ready member.
      *
      * <p>The first read asks the other members, which grant a lease of 250 ms. Under it, reads are local and emit on
-     * the subscribing thread. Steady reads renew the lease in the background. While a member is silent or has an
-     * unhealthy link, each read asks the others, and needs half of the cluster and at least one other member. If three
-     * or more members are expected, it also needs a majority of those.
-     *
-     * <p>Writes also complete on a member that is cut off, and the other side sees them only when the partition heals.
+     * the subscribing thread. Steady reads renew the lease in the background. The lease needs a
+     * {@linkplain Replicas#majority majority}. While a member is silent or has an unhealthy link, each read asks one.
      *
      * @param key the key
      * @return a {@code Mono} that reads on subscription, and is empty if {@link #get} would return null. It fails with
@@ -294,7 +291,6 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * writes until then.
      *
      * @return a view of the same map
-     * @throws IllegalStateException if the expected number of members is not configured
      */
     ReplicatedMap<K, V> majorityOnly();
 
@@ -302,15 +298,18 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * Returns a view of this map whose writes complete when the other healthy members have applied them, so that a
      * client reads its own write on any of them. This adds a round trip to each call, however many keys it writes.
      *
-     * <p>The wait ends after about 250 ms, which is not an error. A member that has let it run out is not waited for
+     * <p>A write also needs a {@linkplain Replicas#majority majority}. It waits until the node is ready, and fails with
+     * {@link NotConfirmedException} if no majority has it 2 s later. It may then still take effect.
+     *
+     * <p>The wait for the other members ends after about 250 ms. A member that has let it run out is not waited for
      * until it has caught up, or for 3 s, and neither is one whose link is not
      * {@linkplain dev.grapevine.membership.LinkState#HEALTHY healthy}. In partial-view mode, the members are dialled
-     * first. To fail instead, use {@link #put(Object, Object, Replicas, Duration)}.
+     * first.
      *
      * <p>On a member that was skipped, {@link #get} may return the old value, but {@link #getLatest} does not: a member
      * is never skipped while it holds a read lease.
      *
-     * <p>A write before the bind does not wait. A member with the sync policy {@code ALWAYS} answers when the write is
+     * <p>A write before the join does not wait, and readers see it after the initial sync. A member with the sync policy {@code ALWAYS} answers when the write is
      * on its disk.
      *
      * @return a view of the same map, which keeps the other options of this one

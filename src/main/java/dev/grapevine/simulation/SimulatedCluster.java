@@ -107,7 +107,8 @@ public final class SimulatedCluster {
 
     private void begin(SimulatedNode node) {
         boolean areSeedsExhaustive = config.seedMembers == 0 && (time().isZero() || seeds.size() == size());
-        Grapevine started = node.start(seeds, areSeedsExhaustive);
+        Grapevine started =
+                config.seedProviders == null ? node.start(seeds, areSeedsExhaustive) : node.start(List.of(), false);
         startHooks.forEach(hook -> hook.accept(node.index(), started));
     }
 

@@ -1,6 +1,7 @@
 package dev.grapevine.simulation;
 
 import dev.grapevine.GrapevineBuilder;
+import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.storage.SyncPolicy;
@@ -20,6 +21,9 @@ public final class SimulatedClusterBuilder {
     int members = 3;
     int expectedMembers;
     int seedMembers;
+
+    @Nullable IntFunction<SeedProvider> seedProviders;
+
     List<String> zones = List.of();
     long seed = 1;
     Duration latency = Duration.ofNanos(500_000);
@@ -103,6 +107,19 @@ public final class SimulatedClusterBuilder {
                     "seedMembers must be between 1 and " + GrapevineBuilder.MAX_SEEDS + ", but was " + count);
         }
         seedMembers = count;
+        return this;
+    }
+
+    /**
+     * Replaces the fixed seeds with a source that can change, as the DNS name of a headless service does. A member's
+     * address is {@code node-<index>:7946}.
+     *
+     * @param providers returns the provider for a member's index, at each of its starts
+     * @return this
+     * @since 0.10.0
+     */
+    public SimulatedClusterBuilder seedProviders(IntFunction<SeedProvider> providers) {
+        seedProviders = Objects.requireNonNull(providers, "providers");
         return this;
     }
 

@@ -59,6 +59,9 @@ final class SimulatedNode extends SimulatedMember {
         if (config.expectedMembers > 0) {
             builder.expectedMembers(config.expectedMembers);
         }
+        if (config.seedProviders != null) {
+            builder.seedProvider(config.seedProviders.apply(index()));
+        }
         if (sync != null) {
             builder.storage(disk.device(), sync);
         }

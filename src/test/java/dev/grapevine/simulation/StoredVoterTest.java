@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.TestScale;
 import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.Replicas;
-import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.storage.SyncPolicy;
 import java.time.Duration;
 import java.util.Map;
@@ -68,9 +67,10 @@ class StoredVoterTest {
 
         assertThat(at.catchesUp(0)).isFalse();
         assertThatThrownBy(() -> at.await(at.config(0).put("key", "value", Replicas.majority(), CensusCluster.LIMIT)))
-                .hasMessageEndingWith(
-                        "Members required: 2; confirmed: 2 (this member, node-1), not all of which count. "
-                                + QuorumView.ABSENT_VOTERS);
+                .hasMessageContainingAll(
+                        "Members required: 2; confirmed: 2 (this member, node-1), not all of which count. Absent voters: ",
+                        "The wait ends when they return or are replaced",
+                        "retireAbsentMembers()");
     }
 
     @Test

@@ -30,6 +30,7 @@ import dev.grapevine.topic.TopicPattern;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -55,12 +56,17 @@ abstract class StubGrapevine implements Grapevine {
 
     @Override
     public Flux<Quorum> quorum() {
-        throw new IllegalStateException("expectedMembers is not set");
+        throw new UnsupportedOperationException("Monitoring must not make the cluster track its voters");
+    }
+
+    @Override
+    public Optional<Quorum> trackedQuorum() {
+        return Optional.empty();
     }
 
     @Override
     public Quorum currentQuorum() {
-        throw new IllegalStateException("expectedMembers is not set");
+        throw new UnsupportedOperationException("Monitoring must not make the cluster track its voters");
     }
 
     @Override

@@ -52,6 +52,9 @@ final class DialTarget {
     /** Whether the latest dial was rejected, as opposed to accepted or unanswered. */
     boolean rejected;
 
+    /** Whether the host has shown, since the last link, that no member of this cluster accepts links there. */
+    boolean isVacant;
+
     long dialledAt;
     long failedAt;
     boolean dialling;
@@ -107,6 +110,7 @@ final class DialTarget {
         foreignSince = null;
         starting = false;
         rejected = false;
+        isVacant = false;
         self = false;
         timedOut = false;
     }

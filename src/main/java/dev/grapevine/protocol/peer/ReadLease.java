@@ -38,9 +38,8 @@ import org.jspecify.annotations.Nullable;
  *       until it stops.
  * </ul>
  *
- * <p><b>Partitions.</b> A write never fails, so one that reaches too few members completes after its limit, and the
- * other side does not see it. The smaller side cannot read until it has declared the others dead. Each side then renews
- * its leases among itself, unless the reader demands a majority of the expected members.
+ * <p><b>Partitions.</b> Once each side has declared the other dead, it could renew its leases among itself. Maps
+ * therefore also demand a majority of the voters, for a renewal and for a write.
  */
 @NullMarked
 public final class ReadLease {
@@ -127,9 +126,14 @@ public final class ReadLease {
         return grants.computeIfAbsent(scope, first -> new HashMap<>());
     }
 
-    /** Records this member's first link, at its start or after it had lost all. */
+    /** Records this member's first link, at its start or after it had lost all, or the end of a partition. */
     public void joined(long now) {
         joinedAt = now;
+    }
+
+    /** Returns whether leases that omit this member may still run. */
+    public boolean hasJustJoined(long now) {
+        return joinedAt != null && now - joinedAt < length;
     }
 
     /** Records that a peer has confirmed a write in time, so that writes wait for it again. */
@@ -177,9 +181,7 @@ public final class ReadLease {
 
         /** Returns whether the write waits for a peer that has not confirmed it. */
         public boolean awaits(Origin peer, boolean isHealthy, long now) {
-            return remaining(peer, now) > 0
-                    || (joinedAt != null && now - joinedAt < length)
-                    || (isHealthy && recentMiss(peer, now) == null);
+            return remaining(peer, now) > 0 || hasJustJoined(now) || (isHealthy && recentMiss(peer, now) == null);
         }
 
         private long remaining(Origin peer, long now) {
@@ -248,9 +250,9 @@ public final class ReadLease {
         }
     }
 
-    /** Begins a renewal that needs answers from at least {@code minMembers}, including this one. */
-    public Renewal renew(String scope, Collection<Origin> peers, int minMembers, long now) {
-        return new Renewal(scope, new HashSet<>(peers), minMembers, now);
+    /** Begins a renewal. */
+    public Renewal renew(String scope, Collection<Origin> peers, long now) {
+        return new Renewal(scope, new HashSet<>(peers), now);
     }
 
     /** The reader's half, for data that peers pass on, so that some of them can stand in for a silent writer. */
@@ -258,24 +260,22 @@ public final class ReadLease {
 
         private final String scope;
         private final Set<Origin> asked;
-        private final int minMembers;
 
         /** Whether the scope is not known to have readers. Its writers may then have skipped a whole quorum. */
         private final boolean isFirst;
 
         private final long began;
 
-        private Renewal(String scope, Set<Origin> asked, int minMembers, long now) {
+        private Renewal(String scope, Set<Origin> asked, long now) {
             this.scope = scope;
             this.isFirst = !grants.containsKey(scope);
             this.asked = asked;
-            this.minMembers = minMembers;
             this.began = now;
         }
 
         /** Returns how many members must answer, including this one. */
         public int needed(Collection<Origin> peers) {
-            return Math.max(minMembers, readQuorum(peers.size() + 1));
+            return readQuorum(peers.size() + 1);
         }
 
         /**

@@ -115,10 +115,24 @@ public sealed interface Effect {
      * @param voters how many of them the present members must outnumber to be a majority
      * @param mayBeStale whether one of them may have stored newer state than the present members
      * @param awaited how many of them this member's readiness waits for, because its directory is new
+     * @param voting the details; null while no member uses majorities
      */
-    record AbsenceChanged(int voters, boolean mayBeStale, int awaited) implements OfMembership {
+    record AbsenceChanged(
+            int voters,
+            boolean mayBeStale,
+            int awaited,
+            @Nullable Voting voting) implements OfMembership {
         /** No member is known to be absent. */
-        public static final AbsenceChanged NONE = new AbsenceChanged(0, false, 0);
+        public static final AbsenceChanged NONE = new AbsenceChanged(0, false, 0, null);
+
+        /**
+         * The state of the voter set.
+         *
+         * @param absent the names of the absent voters
+         * @param obstacle why the present members, which lack a majority, may not found a voter set; otherwise null
+         * @param isBlocked whether this member is ready, and the present members cannot regain a majority by themselves
+         */
+        public record Voting(List<String> absent, @Nullable String obstacle, boolean isBlocked) {}
     }
 
     /** The health of this member changed. */

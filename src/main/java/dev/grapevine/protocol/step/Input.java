@@ -102,6 +102,7 @@ public sealed interface Input {
      * @param cached whether a name has had only answers that a cache may have kept from before the node's start
      * @param inconclusive whether a registry has yet to show which members are running
      * @param conflict describes that another instance has registered this node's address; otherwise null
+     * @param listing where members may be running
      */
     record Seeds(
             List<Address> seeds,
@@ -112,17 +113,38 @@ public sealed interface Input {
             boolean incomplete,
             boolean cached,
             boolean inconclusive,
-            @Nullable String conflict)
+            @Nullable String conflict,
+            SeedListing listing)
             implements OfLink {
 
         /** Returns the state before the first lookup. */
         public static Seeds unresolved(boolean inconclusive) {
-            return new Seeds(List.of(), List.of(), List.of(), List.of(), List.of(), false, false, inconclusive, null);
+            return new Seeds(
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    false,
+                    false,
+                    inconclusive,
+                    null,
+                    SeedListing.PENDING);
         }
 
         /** Creates a list of fixed addresses. */
         public Seeds(List<Address> seeds) {
-            this(seeds, seeds, List.of(), List.of(), List.of(), seeds.isEmpty(), false, false, null);
+            this(
+                    seeds,
+                    seeds,
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    seeds.isEmpty(),
+                    false,
+                    false,
+                    null,
+                    new SeedListing(seeds, List.of(), false));
         }
     }
 
@@ -269,7 +291,13 @@ public sealed interface Input {
      */
     record FlushKey(String store, Bytes key) implements OfStore {}
 
-    /** Retires all absent voters without a majority, and reports their number within the step. */
+    /** The application uses majorities, so the cluster has to keep track of its voters from now on. */
+    record TrackVoters() implements OfStore {}
+
+    /**
+     * Retires all absent voters without a majority, and reports their number within the step. The remaining members may
+     * then found a voter set.
+     */
     record RetireAbsent(IntConsumer retired) implements OfStore {}
 
     /**
@@ -290,10 +318,30 @@ public sealed interface Input {
      * @param majority whether only members that finished their initial sync count for reading
      * @param what the direction to confirm
      * @param limit the timeout in nanoseconds
+     * @param isLenient whether a call under the read lease does without its majority where one lost host would end it
      */
     record Confirm(
-            long id, String store, IntUnaryOperator members, boolean ofAll, boolean majority, What what, long limit)
+            long id,
+            String store,
+            IntUnaryOperator members,
+            boolean ofAll,
+            boolean majority,
+            What what,
+            long limit,
+            boolean isLenient)
             implements OfStore {
+
+        /** Creates a call that is not lenient. */
+        public Confirm(
+                long id,
+                String store,
+                IntUnaryOperator members,
+                boolean ofAll,
+                boolean majority,
+                What what,
+                long limit) {
+            this(id, store, members, ofAll, majority, what, limit, false);
+        }
 
         /** The direction in which writes must have been replicated. */
         public enum What {
@@ -305,8 +353,10 @@ public sealed interface Input {
             CAUGHT_UP,
             /** Both sides have all writes that either had at the request. */
             CONVERGED,
-            /** The writer's half of the read lease, for all that this member had at the request. It never fails. */
+            /** The writer's half of the read lease, for all that this member had at the request. */
             VISIBLE,
+            /** {@link #VISIBLE}, and this member has caught up with the majority that confirmed it. */
+            VISIBLE_AND_CAUGHT_UP,
             /** A renewal of the read lease: this member has every write that was {@link #VISIBLE} at the request. */
             LATEST
         }

@@ -122,7 +122,7 @@ public final class JobStore {
                 initialSync.get().isReady(),
                 node.isLeaving(),
                 storage.isStoring(),
-                node.expectedMembers() > 0 && !quorum.isMajority(origins.size(), origins.size()),
+                node.expectedMembers() > 1 && !quorum.isMajority(origins.size(), origins.size()),
                 quorum.absence().mayBeStale());
     }
 

@@ -218,11 +218,9 @@ public final class LeaseRuntime {
         resigned.tryEmitEmpty();
     }
 
-    /** Members that have left ask each other only for a majority of several. Otherwise only the last one may acquire. */
+    /** Members that have left ask each other only for a majority. Otherwise only the last one may acquire. */
     public boolean isOrphaned(Replicas rule) {
-        return hasLeftPeers
-                && node.members().isEmpty()
-                && !(rule.needsExpected() && node.host().expectedMembers() > 1);
+        return hasLeftPeers && node.members().isEmpty() && !rule.needsExpected();
     }
 
     /** Returns whether no lease is held or awaited. */

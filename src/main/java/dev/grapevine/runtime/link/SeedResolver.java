@@ -5,6 +5,7 @@ import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.membership.Address;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.SeedListing;
 import dev.grapevine.transport.Transport;
 import dev.grapevine.transport.UnknownNames;
 import java.time.Duration;
@@ -229,7 +230,8 @@ public final class SeedResolver {
                 (names.endRound() || (!isReady && mayPredateSelf(all)))
                         && round.silent().isEmpty(),
                 registration != null && !isReady && registration.isInconclusive(),
-                registration == null ? null : registration.conflict());
+                registration == null ? null : registration.conflict(),
+                new SeedListing(all, List.copyOf(round.silent()), registration != null && registration.isExact()));
     }
 
     /** An answer that lacks this node may be older than the members that now hold the data. */

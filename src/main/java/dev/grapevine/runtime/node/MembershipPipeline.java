@@ -60,8 +60,9 @@ final class MembershipPipeline {
             views.health().set(changed.health());
             observer.healthChanged(changed.health());
         } else if (effect instanceof Effect.AbsenceChanged changed) {
+            int members = views.members().members().size();
             log.absenceChanged(
-                    changed, views.quorum().isOutvoted(views.members().members().size()));
+                    changed, views.quorum().isBlocked(members) ? views.quorum().explainNoMajority(members) : null);
         } else if (effect instanceof Effect.LeaveConfirmed) {
             views.left().tryEmitEmpty();
         } else {

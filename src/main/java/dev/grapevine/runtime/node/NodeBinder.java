@@ -124,7 +124,8 @@ public final class NodeBinder {
         node.replays().open(transport.scheduler());
         node.backlog().warnings().node(node.log().node());
         node.backlog().open(described.origin(), transport.scheduler());
-        Mono.defer(() -> new NodeLoop(node, resources, admission).run(seeds(transport)))
+        Mono.defer(() -> new NodeLoop(node, resources, admission)
+                        .run(seeds(transport).mergeWith(trackVoters(transport))))
                 .takeUntilOther(status.stopping())
                 .subscribe(null, error -> shutdown.failed(error).subscribe());
         endpoint.tls().subscribe(this::tlsChanged);
@@ -151,6 +152,16 @@ public final class NodeBinder {
     private void tlsChanged(TlsStatus status) {
         node.views().tlsChanged(status);
         node.observer().tlsChanged(status);
+    }
+
+    /** Emits when the application first uses a majority, on any thread. */
+    private Mono<Input> trackVoters(Transport transport) {
+        return node.views()
+                .quorum()
+                .tracked()
+                .<Input>thenReturn(new Input.TrackVoters())
+                .publishOn(transport.scheduler())
+                .onErrorComplete(RejectedExecutionException.class);
     }
 
     /** Emits the resolved seed addresses from the join on, and again whenever they change. */

@@ -3,6 +3,7 @@ package dev.grapevine.runtime.node;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Phase;
+import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.runtime.link.SeedCoverage;
 import dev.grapevine.runtime.support.StoppedErrors;
 import java.util.List;
@@ -58,6 +59,17 @@ public final class NodeJoiner {
             }
         });
         return status.onEventLoop(bound -> command).then(Mono.fromSupplier(retired::get));
+    }
+
+    /** See {@code GrapevineBuilder.retireAbsentMembers}. */
+    public void retireAbsentMembersWhenReady(Mono<Void> ready) {
+        QuorumView quorum = node.views().quorum();
+        quorum.track();
+        status.joined()
+                .then(ready)
+                .then(Mono.defer(() -> quorum.current().isMajority() ? Mono.just(0) : retireAbsentMembers()))
+                .onErrorComplete(IllegalStateException.class) // it has stopped
+                .subscribe(retired -> node.log().retiredAtStart(retired));
     }
 
     public Mono<Void> join() {

@@ -10,7 +10,6 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.runtime.cluster.MembershipLog;
-import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.runtime.link.RefusalLog;
 import dev.grapevine.tls.Tls;
 import java.time.Duration;
@@ -205,15 +204,23 @@ final class NodeLog {
         }
     }
 
-    void absenceChanged(Effect.AbsenceChanged changed, boolean isOutvoted) {
-        if (isOutvoted && !reportedOutvoted) {
+    void retiredAtStart(int retired) {
+        log.warn(
+                "{}: retired {} absent members because retireAbsentMembers (grapevine.retire-absent-members) is set."
+                        + " Remove the setting now: a later start behind a partition would form a second majority",
+                node,
+                retired);
+    }
+
+    /** Logs the changes; {@code advice} is null unless the present members need help to regain a majority. */
+    void absenceChanged(Effect.AbsenceChanged changed, @Nullable String advice) {
+        if (advice != null && !reportedOutvoted) {
             log.warn(
-                    "{}: no majority without {} absent members; majority calls fail, and their jobs wait. {}",
+                    "{}: no majority, so locks, leaders, scheduled tasks and exact reads wait or fail. {}",
                     node,
-                    changed.voters(),
-                    QuorumView.ABSENT_VOTERS);
+                    advice);
         }
-        reportedOutvoted = isOutvoted;
+        reportedOutvoted = advice != null;
         if (changed.mayBeStale() && !reportedStale) {
             reportedStale = true;
             log.info(

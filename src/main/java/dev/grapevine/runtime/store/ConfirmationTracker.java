@@ -73,16 +73,28 @@ public final class ConfirmationTracker {
      * @return a {@code Mono} that completes, or fails with {@link NotConfirmedException}
      */
     public Mono<Void> await(String store, Replicas replicas, Duration timeout, What condition) {
-        check(replicas, timeout);
+        check(timeout);
         return await(store, replicas, timeout, condition, request -> request).then();
     }
 
-    /** Like {@link #await}, for a renewal of the read lease. {@code onLease} runs if all members have granted it. */
-    Mono<Void> renew(String store, int minMembers, Duration timeout, Runnable onLease) {
-        return await(store, Replicas.to(minMembers), timeout, What.LATEST, request -> request)
-                .filter(result -> result.verdict() == Effect.Confirmed.Verdict.LEASED)
-                .doOnNext(leased -> onLease.run())
-                .then();
+    /** Like {@link #await}, for a write's wait under the read lease, or a renewal. Emits whether all granted a lease. */
+    Mono<Boolean> awaitLease(String store, LeasedReader.Rule rule, Duration timeout, What condition) {
+        Replicas replicas = rule == LeasedReader.Rule.NO_MAJORITY ? Replicas.to(1) : Replicas.majority();
+        return await(
+                        store,
+                        replicas,
+                        timeout,
+                        condition,
+                        call -> new Input.Confirm(
+                                call.id(),
+                                store,
+                                call.members(),
+                                call.ofAll(),
+                                call.majority(),
+                                condition,
+                                call.limit(),
+                                rule == LeasedReader.Rule.LENIENT))
+                .map(result -> result.verdict() == Effect.Confirmed.Verdict.LEASED);
     }
 
     /**
@@ -110,7 +122,7 @@ public final class ConfirmationTracker {
      */
     Function<Input.Write, Mono<Void>> confirmedWrite(
             String store, Replicas replicas, Duration timeout, Input.Update.Decision decision) {
-        check(replicas, timeout);
+        check(timeout);
         return write -> await(
                         store,
                         replicas,
@@ -120,13 +132,9 @@ public final class ConfirmationTracker {
                 .flatMap(result -> replicas.needsExpected() && result.by().isEmpty() ? logged : Mono.empty());
     }
 
-    private void check(Replicas replicas, Duration timeout) {
+    private void check(Duration timeout) {
         if (timeout.isNegative() || timeout.isZero()) {
             throw new IllegalArgumentException("The timeout must be positive, but was " + timeout);
-        }
-        if (replicas.needsExpected() && quorum.expected() == 0) {
-            throw new IllegalStateException(
-                    "Cannot compute " + replicas + ": expectedMembers (grapevine.expected-members) is not set");
         }
     }
 
@@ -175,7 +183,7 @@ public final class ConfirmationTracker {
                 .collect(Collectors.joining(", "));
         String summary =
                 switch (call.condition) {
-                    case WRITTEN, WRITTEN_THEN_READ, VISIBLE ->
+                    case WRITTEN, WRITTEN_THEN_READ, VISIBLE, VISIBLE_AND_CAUGHT_UP ->
                         "The write to map '" + call.store
                                 + "' was applied locally and will replicate, but was not confirmed";
                     case CAUGHT_UP, LATEST -> "Map '" + call.store + "' did not catch up";
@@ -198,11 +206,10 @@ public final class ConfirmationTracker {
         if (lacksVotes && confirmedBy.size() + 1 >= result.needed()) {
             counts += ", not all of which count";
         }
-        if (call.replicas.needsExpected() && quorum.absence().voters() > 0 && !isLocalFailure(result.verdict())) {
-            counts += ". " + quorum.explainNoMajority(members.get().size());
-        }
-        if (call.condition == What.LATEST && !lacksVotes && members.get().size() < call.replicas.of(0, 0)) {
-            counts += ". " + quorum.explainNoMajority(members.get().size());
+        int present = members.get().size();
+        boolean isOutvoted = quorum.absence().voters() > 0 || !quorum.isMajority(present, present);
+        if (call.replicas.needsExpected() && isOutvoted && !isLocalFailure(result.verdict())) {
+            counts += ". " + quorum.explainNoMajority(present);
         }
         NotConfirmedException error = new NotConfirmedException(summary + cause + counts, confirmedBy, result.needed());
         if (result.verdict() == Effect.Confirmed.Verdict.TOO_MANY_LINKS) {

@@ -3,26 +3,43 @@ package dev.grapevine.runtime.store;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.protocol.peer.ReadLease.Term;
+import dev.grapevine.protocol.step.Input.Confirm.What;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
 /** Holds the term of one map's {@link ReadLease}, and renews it while the map is read. Thread-safe. */
 @NullMarked
 public final class LeasedReader {
 
+    /** Whose answers a read or a write needs, besides those that the lease itself demands. */
+    public enum Rule {
+        /** A majority of the voters. */
+        MAJORITY,
+        /** A majority of three or more voters, unless the absent ones were seen to end. */
+        LENIENT,
+        /** Nobody's, so that each side of a partition continues. */
+        NO_MAJORITY
+    }
+
     /**
-     * An integration's own demands on a read, which it puts into the subscriber's context under this class.
+     * An integration's own demands on a read or a write, which it puts into the subscriber's context under this class.
      *
-     * @param minMembers how many members must answer, including this one
      * @param usesLease false to catch up in any case, and so to see plain writes too
      */
-    public record Options(int minMembers, boolean usesLease) {}
+    public record Options(Rule rule, boolean usesLease) {
+        static final Options DEFAULT = new Options(Rule.MAJORITY, true);
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+        static Options of(ContextView context) {
+            return context.<Options>getOrEmpty(Options.class).orElse(DEFAULT);
+        }
+    }
+
+    static final Duration TIMEOUT = Duration.ofSeconds(2);
     private static final int MAX_WAITING = 65_536;
 
     private final LongSupplier nanos;
@@ -36,32 +53,30 @@ public final class LeasedReader {
         this.isLeaving = isLeaving;
     }
 
-    /** Returns how many members a read needs by default. A majority of two would not survive a restart. */
-    public static int minMembers(int expectedMembers) {
-        return expectedMembers < 3 ? 1 : expectedMembers / 2 + 1;
-    }
-
     /** Subscribes to a local read once the replica has every write that has completed by now. */
     <T> Mono<T> read(StoreContext store, Mono<T> local) {
         return Mono.deferContextual(context -> {
-            Options options = context.getOrDefault(Options.class, null);
-            int minMembers = options == null ? minMembers(store.quorum().expected()) : options.minMembers;
+            Options options = Options.of(context);
             Term current = term;
             long now = nanos.getAsLong();
             boolean isLeased = current.isValid(now, store.wallMillis().getAsLong()) && !isLeaving.getAsBoolean();
-            if (!isLeased || (options != null && !options.usesLease)) {
-                return renew(store, minMembers).then(local);
+            if (!isLeased || !options.usesLease) {
+                return renew(store, options.rule).then(local);
             } else if (current.isDue(now) && renewals.get() == 0) {
-                renew(store, minMembers).onErrorComplete().subscribe(); // the first read after the term reports it
+                renew(store, options.rule).onErrorComplete().subscribe(); // the first read after the term reports it
             }
             return local;
         });
     }
 
-    private Mono<Void> renew(StoreContext store, int minMembers) {
+    private Mono<Void> renew(StoreContext store, Rule rule) {
         Mono<Void> renewal = Mono.defer(() -> {
             Term next = new Term(nanos.getAsLong(), store.wallMillis().getAsLong(), length.toNanos());
-            return store.confirmations().renew(store.name(), minMembers, TIMEOUT, () -> term = next);
+            return store.confirmations()
+                    .awaitLease(store.name(), rule, TIMEOUT, What.LATEST)
+                    .filter(isLeased -> isLeased)
+                    .doOnNext(isLeased -> term = next)
+                    .then();
         });
         return Mono.using(
                 renewals::incrementAndGet,

@@ -44,7 +44,7 @@ public record StoreContext(
 
     /** Returns a copy that rejects writes unless a majority is present. */
     StoreContext majorityOnly() {
-        quorum.current(); // fails fast if expectedMembers is not set
+        quorum.track();
         return new StoreContext(
                 name,
                 view,

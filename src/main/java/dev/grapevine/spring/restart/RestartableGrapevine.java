@@ -210,6 +210,11 @@ public final class RestartableGrapevine implements Grapevine {
     }
 
     @Override
+    public Optional<Quorum> trackedQuorum() {
+        return node.trackedQuorum();
+    }
+
+    @Override
     public Flux<Comparison> comparisons() {
         return streams.stream(Grapevine::comparisons);
     }

@@ -2,7 +2,6 @@ package dev.grapevine.spring.session;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
-import dev.grapevine.runtime.store.LeasedReader;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.GrapevineProperties;
@@ -98,7 +97,7 @@ class GrapevineSessionAutoConfiguration {
 
     private static int majority(ManagedNode node) {
         return node.quorum()
-                .map(quorum -> LeasedReader.minMembers(quorum.expected()))
+                .map(quorum -> quorum.expected() < 3 ? 1 : quorum.expected() / 2 + 1)
                 .orElse(1);
     }
 

@@ -221,7 +221,8 @@ final class SessionStore implements HealthDetails, SessionWatcher {
             return Mono.error(new IllegalStateException("This instance has not completed its initial sync"));
         }
         return local.getLatest(key)
-                .contextWrite(Context.of(LeasedReader.Options.class, new LeasedReader.Options(minMembers, usesLease)))
+                .contextWrite(Context.of(
+                        LeasedReader.Options.class, new LeasedReader.Options(LeasedReader.Rule.LENIENT, usesLease)))
                 // A cluster that is too large for links between all members has no leases.
                 .onErrorResume(
                         error -> error instanceof NotConfirmedException

@@ -33,16 +33,9 @@ public final class ManagedNode {
         return isMock;
     }
 
-    /**
-     * Returns the current quorum, or nothing if {@code expectedMembers} is not set. It asks the node rather than the
-     * properties, because a customizer may have set the number.
-     */
+    /** Returns the current quorum, or nothing while no member uses majorities. */
     public Optional<Quorum> quorum() {
-        try {
-            return Optional.of(grapevine.currentQuorum());
-        } catch (IllegalStateException noExpectedMembers) {
-            return Optional.empty();
-        }
+        return grapevine.trackedQuorum();
     }
 
     /** Defers a step of the node's lifecycle, which a mock skips. */

@@ -104,7 +104,7 @@ class ReadLeaseTest {
 
     @Test
     void onlyTheGrantsOfAllPeersMakeALease() {
-        ReadLease.Renewal renewal = lease.renew("m", PEERS, 1, 0);
+        ReadLease.Renewal renewal = lease.renew("m", PEERS, 0);
 
         assertThat(renewal.check(PEERS, PEERS, PEERS, peer -> true, 0)).isEqualTo(Outcome.LEASED);
         assertThat(renewal.check(PEERS, PEERS, Set.of(A), peer -> true, 0)).isEqualTo(Outcome.CAUGHT_UP);
@@ -116,7 +116,7 @@ class ReadLeaseTest {
 
     /** Returns when a renewal ends that only A answers. */
     private long renewalWithoutB(String scope, boolean isHealthy) {
-        ReadLease.Renewal renewal = lease.renew(scope, PEERS, 1, 0);
+        ReadLease.Renewal renewal = lease.renew(scope, PEERS, 0);
         long millis = 0;
         while (renewal.check(PEERS, Set.of(A), Set.of(A), peer -> isHealthy, millis * MS) == Outcome.PENDING) {
             millis++;

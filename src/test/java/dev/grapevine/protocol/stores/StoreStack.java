@@ -11,6 +11,8 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.LinkLoss;
+import dev.grapevine.protocol.step.SeedReach;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.quorum.QuorumCore;
 import java.util.List;
@@ -76,12 +78,13 @@ public final class StoreStack implements AntiEntropyCore.Listener, QuorumCore.No
     }
 
     void linkDown(Origin peer, Time now, Effects out) {
-        quorum.linkDown(peer);
+        quorum.linkDown(peer, LinkLoss.LOST);
         stores.linkDown(peer, now, out);
     }
 
     void memberChanged(Origin member, MemberStatus status, Time now) {
-        quorum.memberChanged(member, status, now, effect -> {});
+        quorum.memberChanged(
+                new Member(member, "member", new Address("member", 7946), "", Map.of()), status, now, effect -> {});
     }
 
     void tick(Time now, Effects out) {
@@ -116,6 +119,11 @@ public final class StoreStack implements AntiEntropyCore.Listener, QuorumCore.No
     @Override
     public void apply(String store, List<Input.Write> writes, Time now) {
         throw new AssertionError("Only a ready member writes the census");
+    }
+
+    @Override
+    public SeedReach seedReach() {
+        return new SeedReach(true, 0, List.of(), List.of());
     }
 
     @Override

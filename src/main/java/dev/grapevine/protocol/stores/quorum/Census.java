@@ -6,6 +6,7 @@ import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.BytesWriter;
 import dev.grapevine.protocol.step.DirectoryId;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Time;
@@ -38,6 +39,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Census {
 
+    /** The key whose presence shows that a member has used majorities. It is stored data. */
+    static final Bytes MAJORITY_MARK = new BytesWriter().writeByte(0).toBytes();
+
+    static final Comparator<Origin> OLDEST_FIRST =
+            Comparator.comparingLong(Origin::epoch).thenComparing(Comparator.naturalOrder());
+
     private final Origin self;
     private final WriterRegistry writers;
     private final DeadMembers dead;
@@ -62,6 +69,8 @@ final class Census {
     private long changedAt;
     private DirectoryId storage = DirectoryId.NONE;
     private boolean isCopy;
+    private boolean isMajorityUsedHere;
+    private boolean isMarked;
 
     /** Whether no run has been ready in this member's directory, which may therefore hold any part of the state. */
     private boolean isUnproven;
@@ -120,7 +129,35 @@ final class Census {
 
     /** Returns whether this member keeps an entry. It does so as soon as any member needs the census. */
     boolean isInUse() {
-        return writers.expected() > 0 || storage.directory() != 0 || !all().isEmpty();
+        return isMajorityUsed() || storage.directory() != 0 || !all().isEmpty();
+    }
+
+    /** Records that this member uses majorities, and returns whether the cluster was not known to do so. */
+    boolean useMajority() {
+        boolean isFirstUse = !isMajorityUsed();
+        isMajorityUsedHere = true;
+        return isFirstUse;
+    }
+
+    /** Returns whether any member uses majorities. Until then, nobody dials for a vote or retires a voter. */
+    boolean isMajorityUsed() {
+        refresh();
+        return writers.expected() > 0 || isMajorityUsedHere || isMarked;
+    }
+
+    /** Returns whether the other members have yet to learn that this one uses majorities. */
+    boolean lacksMark() {
+        return isMajorityUsed() && writers.expected() == 0 && !isMarked;
+    }
+
+    /** Returns the fewest slots that the voter set can have. */
+    int floor() {
+        return Math.max(1, writers.expected());
+    }
+
+    /** Returns whether no size is configured, so that the seeds and the ports of absent voters decide who continues. */
+    boolean isSelfSizing() {
+        return floor() == 1;
     }
 
     /** Returns a hash of all entries; 0 if there are none. */
@@ -176,6 +213,7 @@ final class Census {
                     (CensusEntry.isNote(stored.getKey()) ? notes : entries).put(entry.member(), entry);
                 }
             });
+            isMarked = current.get(MAJORITY_MARK) != null;
             own = entries.get(self);
             notes.forEach((member, note) -> entries.computeIfPresent(member, (same, entry) -> entry.with(note)));
         }
@@ -303,7 +341,7 @@ final class Census {
         int listed = listedVoters();
         votersBeforeSync = isSyncing.getAsBoolean() ? votersBeforeSync : listed;
         int seen = isInUse() ? Math.min(writers.recentPeak(), listed) : writers.recentPeak();
-        int size = Math.max(Math.max(listed, writers.expected()), Math.max(votersBeforeSync, seen));
+        int size = Math.max(Math.max(listed, floor()), Math.max(votersBeforeSync, seen));
         voters = size == voters.size() ? voters : new VoterSet(voters.members(), size);
         return voters;
     }
@@ -328,6 +366,16 @@ final class Census {
     int votersBeforeLoss() {
         int left = (int) all().stream().filter(CensusEntry::hasLeftMinority).count();
         return left > 0 && isHalfAbsent() ? listedVoters() + left : 0;
+    }
+
+    /** Returns the absent members that hold a slot. */
+    List<CensusEntry> absentVoterEntries() {
+        return absent().stream().filter(CensusEntry::counts).toList();
+    }
+
+    /** Returns whether this run has itself declared a member dead. */
+    boolean sawFail(Origin member) {
+        return dead.all().contains(member);
     }
 
     boolean isHalfAbsent() {

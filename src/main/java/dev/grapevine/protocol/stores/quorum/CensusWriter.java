@@ -2,6 +2,7 @@ package dev.grapevine.protocol.stores.quorum;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.BytesWriter;
 import dev.grapevine.protocol.step.DirectoryId;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Time;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +29,8 @@ final class CensusWriter {
 
     private static final long MINUTE_NANOS = 60_000_000_000L;
 
-    /** How long a surplus voter is absent before it is retired. Safety does not depend on it, but a return then costs a sync. */
-    private static final long RETIREMENT_NANOS = 3_000_000_000L;
+    /** How long a silent surplus voter is absent before it is retired, after which its return costs a sync. */
+    static final long RETIREMENT_NANOS = 3_000_000_000L;
 
     /** After a week of running time, an absent member is forgotten. */
     private static final int REMEMBERED_MINUTES = 7 * 24 * 60;
@@ -36,9 +38,13 @@ final class CensusWriter {
     /** Beyond this many absent members, those that no longer count are forgotten early. */
     private static final int MAX_ABSENT = 1024;
 
+    /** The version of the format, as in an entry. */
+    private static final Bytes MARK_VALUE = new BytesWriter().writeByte(1).toBytes();
+
     private final Origin self;
     private final Census census;
     private final VoterTracker tracker;
+    private final ExitDetector exits;
     private final WriterRegistry writers;
     private final Collection<Origin> links;
 
@@ -55,12 +61,14 @@ final class CensusWriter {
             Origin self,
             Census census,
             VoterTracker tracker,
+            ExitDetector exits,
             WriterRegistry writers,
             Collection<Origin> links,
             Time now) {
         this.self = self;
         this.census = census;
         this.tracker = tracker;
+        this.exits = exits;
         this.writers = writers;
         this.links = links;
         this.agedAt = now.nanos();
@@ -78,12 +86,16 @@ final class CensusWriter {
         agedAt = isAging ? now.nanos() : agedAt;
         Map<Origin, Long> earlier = absentFrom;
         absentFrom = new HashMap<>();
-        census.absent().stream()
-                .filter(CensusEntry::counts)
+        census.absentVoterEntries()
                 .forEach(entry -> absentFrom.put(entry.member(), earlier.getOrDefault(entry.member(), now.nanos())));
-        if (!census.absent().isEmpty() && isOldest()) {
+        if (census.lacksMark()) {
+            write(Census.MAJORITY_MARK, MARK_VALUE);
+        }
+        if (!census.absent().isEmpty() && isOldest(entry -> true)) {
             census.absent().forEach(entry -> maintain(entry, isAging));
             breakTie();
+        }
+        if (!census.absent().isEmpty() && isOldest(CensusEntry::mayVote)) {
             retireNext(now);
         }
         if (isAging) {
@@ -91,7 +103,7 @@ final class CensusWriter {
                     .filter(note -> census.get(note.member()) == null)
                     .forEach(this::remove);
         }
-        if (tracker.isRestoredCluster()) {
+        if (tracker.isRestoredCluster() || isTakeoverDue(now)) {
             retireAll();
         }
         boolean hasJustTakenSlot = isNew && tracker.state().hasTakenSlot();
@@ -112,13 +124,19 @@ final class CensusWriter {
 
     /** Returns whether this member votes, and no voter is absent or suspended. Syncs and links then change nothing. */
     boolean isSettled() {
-        return tracker.votes() && census.absentVoters() == 0 && census.suspended() == null;
+        return tracker.votes() && census.absentVoters() == 0 && census.suspended() == null && !census.lacksMark();
     }
 
     /** Returns the writes that retire all absent voters without a majority, one for each. */
     List<Input.Write> retireAbsent() {
         retireAll();
         return take();
+    }
+
+    /** The wait lets the ordinary steps go first, and the survivors exchange what they have. */
+    private boolean isTakeoverDue(Time now) {
+        return tracker.mayTakeOver()
+                && absentFrom.values().stream().allMatch(since -> now.nanos() - since >= RETIREMENT_NANOS);
     }
 
     private void retireAll() {
@@ -135,10 +153,9 @@ final class CensusWriter {
      * directory. One slot fewer leaves all majorities overlapping, and only the younger half may remove it.
      */
     private void breakTie() {
-        List<CensusEntry> earlier =
-                census.absent().stream().filter(CensusEntry::counts).toList();
-        boolean isTied = writers.expected() > 0
-                && earlier.size() >= writers.expected()
+        List<CensusEntry> earlier = census.absentVoterEntries();
+        boolean isTied = census.isMajorityUsed()
+                && earlier.size() >= census.floor()
                 && 2 * earlier.size() == census.listedVoters();
         if (isTied
                 && tracker.votes()
@@ -150,9 +167,9 @@ final class CensusWriter {
 
     private void retireNext(Time now) {
         CensusEntry suspended = census.suspended();
-        isRetiring = writers.expected() > 0
+        isRetiring = census.isMajorityUsed()
                 && (suspended != null || census.absent().stream().anyMatch(entry -> isDue(entry, now)));
-        if (!isRetiring || !tracker.isLinkedToMajority()) {
+        if (!isRetiring || !tracker.mayRetire()) {
             return;
         }
         if (suspended == null) {
@@ -160,7 +177,7 @@ final class CensusWriter {
                     .filter(entry -> isDue(entry, now))
                     .findFirst()
                     .ifPresent(entry -> put(entry.withRetirement(retirementId(entry, now))));
-        } else if (census.voters().isMajority(acknowledgements(suspended))) {
+        } else if (tracker.mayChangeVoters(census.voters(), voter -> hasAcknowledged(voter, suspended))) {
             put(suspended.replacedBy(self));
         }
     }
@@ -171,8 +188,9 @@ final class CensusWriter {
      */
     private boolean isDue(CensusEntry absent, Time now) {
         long absentFor = now.nanos() - absentFrom.getOrDefault(absent.member(), now.nanos());
-        if (census.listedVoters() > writers.expected()) {
-            return absentFor >= RETIREMENT_NANOS;
+        if (census.listedVoters() > census.floor()) {
+            return absentFor >= RETIREMENT_NANOS
+                    || (census.isSelfSizing() && absent.counts() && exits.hasEnded(absent.member()));
         }
         return absentFor >= MINUTE_NANOS && (absent.storage().directory() == 0 || absent.isOverdue());
     }
@@ -182,10 +200,8 @@ final class CensusWriter {
         return (census.hash() + entry.member().id().low() + now.nanos()) | 1;
     }
 
-    private int acknowledgements(CensusEntry suspended) {
-        return (int) census.all().stream()
-                .filter(entry -> entry.mayVote() && entry.retirement() == suspended.retirement())
-                .count();
+    private boolean hasAcknowledged(Origin voter, CensusEntry suspended) {
+        return census.is(voter, entry -> entry.mayVote() && entry.retirement() == suspended.retirement());
     }
 
     /** Returns the write that records this member's graceful leave. */
@@ -193,7 +209,7 @@ final class CensusWriter {
         CensusEntry own = census.get(self);
         if (own != null) {
             // A leave that lowers the size leaves no place to which the next run could return.
-            boolean keepsPlace = census.listedVoters() <= writers.expected();
+            boolean keepsPlace = census.listedVoters() <= census.floor();
             boolean mayResume = keepsPlace && (tracker.votes() || isResuming());
             removePredecessors();
             put(CensusEntry.running(self, own.isVoter(), storage(mayResume))
@@ -250,12 +266,11 @@ final class CensusWriter {
         }
     }
 
-    private boolean isOldest() {
+    private boolean isOldest(Predicate<CensusEntry> among) {
         return census.all().stream()
                 .filter(entry -> entry.status() == Status.RUNNING && writers.isPresent(entry.member()))
-                .map(CensusEntry::member)
-                .noneMatch(other ->
-                        other.epoch() < self.epoch() || (other.epoch() == self.epoch() && other.compareTo(self) < 0));
+                .filter(among)
+                .noneMatch(other -> Census.OLDEST_FIRST.compare(other.member(), self) < 0);
     }
 
     private void maintain(CensusEntry absent, boolean isAging) {
@@ -265,7 +280,7 @@ final class CensusWriter {
             remove(absent);
         } else {
             // Time alone must not end a vote, or both sides of a long partition would have a majority.
-            boolean keepsSlot = absent.counts() && absent.isOverdue() && writers.expected() > 0;
+            boolean keepsSlot = absent.counts() && absent.isOverdue() && census.isMajorityUsed();
             put(absent.status() == Status.LEFT || keepsSlot ? absent : absent.aMinuteLater());
         }
     }

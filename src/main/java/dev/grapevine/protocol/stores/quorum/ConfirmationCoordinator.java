@@ -112,7 +112,7 @@ public final class ConfirmationCoordinator {
             Origin self, StoreRegistry stores, LinkDemand demand, ClusterView cluster, VoterTracker tracker) {
         this.stores = stores;
         this.links = cluster.peers().reachable();
-        this.leases = new MapLeases(self, cluster, demand);
+        this.leases = new MapLeases(self, cluster, demand, tracker);
         this.demand = demand;
         this.peers = cluster.peers();
         this.tracker = tracker;
@@ -166,16 +166,12 @@ public final class ConfirmationCoordinator {
                     .computeIfAbsent(new Slot(wanted.store(), key), slot -> new ArrayDeque<>(1))
                     .add(call);
         } else if (wanted.what() == Confirm.What.LATEST) {
-            call.renewal = leases.lease.renew(
-                    TypedValue.name(wanted.store()),
-                    leases.peers(),
-                    wanted.members().applyAsInt(0),
-                    now.nanos());
+            call.renewal = leases.lease.renew(TypedValue.name(wanted.store()), leases.peers(), now.nanos());
         } else if (wanted.what() != Confirm.What.CAUGHT_UP) {
             call.requireState(stores);
         }
-        if (wanted.what() == Confirm.What.VISIBLE) {
-            call.ordered = true; // it has no read phase
+        if (wanted.what() == Confirm.What.VISIBLE || wanted.what() == Confirm.What.VISIBLE_AND_CAUGHT_UP) {
+            call.ordered = wanted.what() == Confirm.What.VISIBLE; // it then has no read phase
             call.visibility = leases.lease.write(TypedValue.name(wanted.store()), peers::hasLeft, now.nanos());
             ask(call, now, out); // even if no peer is awaited, since a prompt answer makes one responsive again
         }
@@ -332,13 +328,6 @@ public final class ConfirmationCoordinator {
     /** Returns whether the call has ended. */
     private boolean advance(PendingCall call, Set<Origin> leasePeers, Time now, Effects out) {
         Set<Origin> present = peers.present().keySet();
-        ReadLease.Renewal renewal = call.renewal;
-        if (call.visibility != null) {
-            return report(leases.advance(call, call.visibility, leasePeers, now), out);
-        } else if (renewal != null) {
-            call.checkApplied(stores);
-            return report(leases.advance(call, renewal, leasePeers, tracker.isReady(), now), out);
-        }
         call.useCensus(tracker.censusHash(), lastQuery);
         long elapsed = now.nanos() - call.startedAt;
         boolean isAmongLeavers = tracker.isAmongLeavers(call.wanted, present);
@@ -346,11 +335,16 @@ public final class ConfirmationCoordinator {
         int needed = isAmongLeavers
                 ? tracker.neededAmongLeavers(members.size())
                 : tracker.needed(call.wanted, members, call.isSlotVacant);
+        int neededPeers = call.wanted.majority() && !tracker.votes() ? needed : needed - 1;
+        if (call.visibility != null || call.renewal != null) {
+            call.checkApplied(stores);
+            MapLeases.Votes votes = new MapLeases.Votes(call.peers(members, call::isSatisfied), neededPeers, needed);
+            return report(leases.advance(call, votes, leasePeers, now), out);
+        }
         boolean isImpossible = call.wanted.ofAll() && !demand.isPossible(needed - 1);
         if (needed - 1 <= members.size()) { // a minority dials nobody
             demand.add(needed - 1, elapsed);
         }
-        int neededPeers = call.wanted.majority() && !tracker.votes() ? needed : needed - 1;
         boolean read = call.ordered || hasRead(call, neededPeers, members, elapsed);
         Bytes key = call.key;
         Verdict verdict = null;
@@ -481,6 +475,11 @@ public final class ConfirmationCoordinator {
         if (links.size() == 1) {
             leases.lease.joined(now.nanos());
         }
+    }
+
+    /** Records that a dead member is back. Its side may hold read leases that this member has not granted. */
+    void memberReturned(Time now) {
+        leases.lease.joined(now.nanos());
     }
 
     void linkDown(Origin peer) {

@@ -84,6 +84,13 @@ final class PendingCall {
     boolean isSlotVacant = true;
 
     ReadLease.@Nullable Write visibility;
+
+    /** Whether no reader can still miss the write under a lease that this member has granted. */
+    boolean hasOutlastedLeases;
+
+    /** Since when the time limit of a write under the read lease runs: it waits for the initial sync first. */
+    long limitFrom;
+
     ReadLease.@Nullable Renewal renewal;
 
     private long censusHash;
@@ -95,6 +102,7 @@ final class PendingCall {
         this.wanted = wanted;
         this.twin = twin;
         this.startedAt = startedAt;
+        this.limitFrom = startedAt;
         this.lastEarlierQuery = lastEarlierQuery;
         this.key = key;
         parts.add(new Part(wanted.store()));

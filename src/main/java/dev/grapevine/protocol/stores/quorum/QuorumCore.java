@@ -1,13 +1,18 @@
 package dev.grapevine.protocol.stores.quorum;
 
 import dev.grapevine.internal.Invariants;
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Effect.AbsenceChanged.Voting;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.LinkLoss;
+import dev.grapevine.protocol.step.SeedListing;
+import dev.grapevine.protocol.step.SeedReach;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
 import dev.grapevine.protocol.stores.StoreReader;
@@ -42,13 +47,18 @@ public final class QuorumCore {
 
         /** Returns whether readiness waits for members that may have the stored state. */
         boolean awaitsStoredState();
+
+        SeedReach seedReach();
     }
 
+    private final ClusterView cluster;
     private final AntiEntropyCore stores;
     private final Node node;
     private final List<Origin> links;
     private final Census census;
     private final CensusWriter censusWriter;
+    private final ExitDetector exits;
+    private final FoundingGuard founding;
     private final VoterTracker voters;
     private final ConfirmationCoordinator confirmations;
     private Effect.AbsenceChanged absence = Effect.AbsenceChanged.NONE;
@@ -62,6 +72,7 @@ public final class QuorumCore {
     private boolean isSettled;
 
     public QuorumCore(Origin self, ClusterView cluster, AntiEntropyCore stores, Node node, Time now) {
+        this.cluster = cluster;
         this.stores = stores;
         this.node = node;
         this.links = cluster.peers().reachable();
@@ -69,8 +80,10 @@ public final class QuorumCore {
         WriterRegistry writers = stores.writers();
         this.census = new Census(
                 self, writers, stores.absentees(), () -> registry.entries(StoreReader.CENSUS), this::isSyncing, now);
-        this.voters = new VoterTracker(self, cluster, writers, census);
-        this.censusWriter = new CensusWriter(self, census, voters, writers, links, now);
+        this.exits = new ExitDetector(now);
+        this.founding = new FoundingGuard(census, writers, exits, node::seedReach);
+        this.voters = new VoterTracker(self, cluster, writers, census, exits, founding);
+        this.censusWriter = new CensusWriter(self, census, voters, exits, writers, links, now);
         this.confirmations = new ConfirmationCoordinator(self, registry, stores.linkDemand(), cluster, voters);
         this.voteWaitFrom = now.nanos();
     }
@@ -81,6 +94,37 @@ public final class QuorumCore {
 
     public ConfirmationCoordinator confirmations() {
         return confirmations;
+    }
+
+    public ExitDetector exits() {
+        return exits;
+    }
+
+    /** Records the join, and for how long the members of a running cluster may take to dial this one. */
+    public void join(long dialWaitNanos, Time now) {
+        founding.join(dialWaitNanos, now);
+    }
+
+    /** Starts to keep track of the voters. A member that has left takes no slot, and counts the members that it has seen. */
+    public void trackVoters(Time now, Effects out) {
+        if (!voters.hasLeft() && census.useMajority()) {
+            isSettled = false;
+            tick(now, out);
+        }
+    }
+
+    public void seedsChanged(SeedListing listing) {
+        exits.listed(listing);
+        needsTick |= isWaiting();
+    }
+
+    public void dialFailed(Input.DialFailed dial, Time now) {
+        exits.dialFailed(dial, now);
+        needsTick |= isWaiting();
+    }
+
+    private boolean isWaiting() {
+        return !isSettled && census.isSelfSizing() && census.isMajorityUsed();
     }
 
     /** Records the directory whose stores have just been restored. */
@@ -101,13 +145,19 @@ public final class QuorumCore {
         confirmations.linkUp(now);
     }
 
-    public void linkDown(Origin peer) {
+    public void linkDown(Origin peer, LinkLoss cause) {
+        exits.linkDown(peer, cause);
         confirmations.linkDown(peer);
-        voters.linkDown(peer);
+        voters.linkDown(peer, cause);
     }
 
     /** Handles a change of a member's status, and passes it to the stores: the census must see it before they do. */
-    public void memberChanged(Origin member, MemberStatus status, Time now, Effects out) {
+    public void memberChanged(Member changed, MemberStatus status, Time now, Effects out) {
+        Origin member = changed.origin();
+        if (status.isPresent() && census.sawFail(member)) {
+            confirmations.memberReturned(now);
+        }
+        exits.memberChanged(changed, status);
         census.memberChanged(member, status, now);
         stores.memberChanged(member, status, now);
         needsTick = true;
@@ -149,6 +199,7 @@ public final class QuorumCore {
             return;
         }
         evaluated = census.version();
+        founding.tick(now, voters.votes());
         List<Input.Write> writes = censusWriter.tick(now);
         int peers = Math.max(voters.neededPeers(), censusWriter.isRetiring() ? voters.majority() : 0);
         voteWaitFrom = peers == 0 ? now.nanos() : voteWaitFrom;
@@ -168,8 +219,11 @@ public final class QuorumCore {
         write(censusWriter.leave(now), now, out);
     }
 
-    /** Retires all absent voters without a majority, and returns their number. */
+    /** Retires all absent voters without a majority, permits a new voter set, and returns their number. */
     public int retireAbsent(Time now, Effects out) {
+        trackVoters(now, out);
+        founding.override();
+        needsTick = true;
         List<Input.Write> writes = censusWriter.retireAbsent();
         write(writes, now, out);
         reportAbsence(out);
@@ -184,7 +238,7 @@ public final class QuorumCore {
 
     /** Returns whether this member is expected to vote and has peers, but no vote. */
     public boolean lacksVote() {
-        return stores.writers().expected() > 0 && !links.isEmpty() && !voters.votes();
+        return census.isMajorityUsed() && !links.isEmpty() && !voters.votes();
     }
 
     private boolean isSyncing() {
@@ -204,7 +258,21 @@ public final class QuorumCore {
         return new Effect.AbsenceChanged(
                 voters.opposingMembers(),
                 census.mayBeStale(),
-                node.awaitsStoredState() ? voters.unaccountedMembers() : 0);
+                node.awaitsStoredState() ? voters.unaccountedMembers() : 0,
+                census.isMajorityUsed() ? voting() : null);
+    }
+
+    private Voting voting() {
+        List<String> absent = census.absentVoterEntries().stream()
+                .map(entry -> exits.nameOf(entry.member()))
+                .toList();
+        boolean lacksVoters = !voters.hasLeft() && voters.lacksVoters();
+        String obstacle = lacksVoters ? voters.foundingObstacle() : null;
+        boolean isBlocked = lacksVoters
+                && voters.isReady()
+                && !cluster.isInInitialSync()
+                && (absent.isEmpty() ? obstacle != null : voters.isOutvoted());
+        return new Voting(absent, obstacle, isBlocked);
     }
 
     private void reportAbsence(Effects out) {

@@ -3,17 +3,20 @@ package dev.grapevine.protocol.stores.quorum;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.Input.Confirm;
+import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.stores.Voters;
 import dev.grapevine.protocol.stores.quorum.VoterState.Event;
 import dev.grapevine.protocol.stores.replica.VoterSet;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when this member may vote, and how many votes a call needs.
@@ -32,6 +35,8 @@ final class VoterTracker implements Voters {
     private final ClusterView cluster;
     private final WriterRegistry writers;
     private final Census census;
+    private final ExitDetector exits;
+    private final FoundingGuard founding;
     private final Map<Origin, Peer> synced = new TreeMap<>();
 
     /** Synced peers without a vote whose link has closed since, as after a crash during the first start. */
@@ -57,11 +62,19 @@ final class VoterTracker implements Voters {
     /** The id of the pending retirement, or 0. */
     private long retirement;
 
-    VoterTracker(Origin self, ClusterView cluster, WriterRegistry writers, Census census) {
+    VoterTracker(
+            Origin self,
+            ClusterView cluster,
+            WriterRegistry writers,
+            Census census,
+            ExitDetector exits,
+            FoundingGuard founding) {
         this.self = self;
         this.cluster = cluster;
         this.writers = writers;
         this.census = census;
+        this.exits = exits;
+        this.founding = founding;
         this.unlinked = new RunningPeers(writers);
         this.met = new RunningPeers(writers);
     }
@@ -100,7 +113,7 @@ final class VoterTracker implements Voters {
     @Override
     public boolean isJoiningVoters() {
         return !isRecovered()
-                && writers.expected() > 0
+                && census.isMajorityUsed()
                 && synced.values().stream().anyMatch(Peer::isRecovered);
     }
 
@@ -122,9 +135,13 @@ final class VoterTracker implements Voters {
         }
     }
 
-    void linkDown(Origin origin) {
+    void linkDown(Origin origin, LinkLoss cause) {
         Peer peer = synced.remove(origin);
-        if (peer != null && isFellowStarter(peer)) {
+        if (census.isSelfSizing()) {
+            if (cause == LinkLoss.LOST && census.hasLeft(origin)) {
+                lastPeers.remove(origin); // it has stopped, and the last member must be able to finish its work
+            }
+        } else if (peer != null && isFellowStarter(peer)) {
             unlinked.add(origin);
         }
         informed.remove(origin);
@@ -187,7 +204,7 @@ final class VoterTracker implements Voters {
     private boolean isSlotAvailable() {
         return census.hasPredecessor(CensusEntry::counts)
                 ? census.voters().intersectsEveryMajority(1 + count(peer -> census.hasSlot(peer.origin())))
-                : census.listedVoters() < writers.expected();
+                : census.listedVoters() < census.floor() && mayFound();
     }
 
     private boolean hasSyncedWithVoters() {
@@ -195,7 +212,7 @@ final class VoterTracker implements Voters {
         return switch (state) {
             case ANNOUNCING ->
                 current.isMajority(syncedVoters(current))
-                        || isAdmittedBy(basis.without(census::hasLeft, writers.expected()));
+                        || isAnnouncedTo(basis.without(census::hasLeft, census.floor()));
             case FOUNDING -> current.isMajority(syncedVoters(current));
             default -> isAdmittedBy(current);
         };
@@ -207,8 +224,17 @@ final class VoterTracker implements Voters {
         return voters.contains(self) ? voters.intersectsEveryMajority(peers) : voters.isMajority(peers);
     }
 
+    private boolean isAnnouncedTo(VoterSet voters) {
+        return isAdmittedBy(voters)
+                || mayChangeVoters(voters, voter -> isSynced(voter, peer -> isSyncedVoter(voters, peer)));
+    }
+
     private int syncedVoters(VoterSet voters) {
-        return count(peer -> peer.isRecovered() && isInformed(peer) && hasVoteIn(voters, peer));
+        return count(peer -> isSyncedVoter(voters, peer));
+    }
+
+    private boolean isSyncedVoter(VoterSet voters, Peer peer) {
+        return peer.isRecovered() && isInformed(peer) && hasVoteIn(voters, peer);
     }
 
     private boolean hasVoteIn(VoterSet voters, Peer peer) {
@@ -223,7 +249,9 @@ final class VoterTracker implements Voters {
                         && (!mayBeOutvoted || census.is(peer.origin(), entry -> entry.replacement() == null)));
         int size = (state == VoterState.FOUNDING ? basis : votersOrPresent()).size();
         boolean hasVoter = count(Peer::isRecovered) > 0;
-        int known = hasVoter ? knownMembers() : Math.max(knownMembers(), writers.known());
+        // Where the founding guard applies, it tells the lost members that may run from those that have ended.
+        boolean isGuarded = census.isSelfSizing() && census.isInUse();
+        int known = hasVoter || isGuarded ? knownMembers() : Math.max(knownMembers(), writers.known());
         // While no more members are known than are expected, all majorities are drawn from the same ones.
         boolean isFixed = state == VoterState.FOUNDING && size <= writers.expected();
         boolean mayStandIn = !(mayBeOutvoted && isReturning());
@@ -232,7 +260,16 @@ final class VoterTracker implements Voters {
                 && restoresSizeBeforeLoss(members)
                 && census.voters().isMajority(members)
                 && members >= VoterSet.majorityOf(Math.min(size, known))
-                && coversKnownMembers;
+                && coversKnownMembers
+                && (!isGuarded || mayFound());
+    }
+
+    private boolean mayFound() {
+        return foundingObstacle() == null;
+    }
+
+    @Nullable String foundingObstacle() {
+        return founding.obstacle(count(Peer::isRecovered) > 0);
     }
 
     private boolean restoresSizeBeforeLoss(int members) {
@@ -269,14 +306,84 @@ final class VoterTracker implements Voters {
         return hasSuspendedVotersWrites ? retirement : 0;
     }
 
-    /** Returns whether this member and its synced peers have a majority of the slots. */
-    boolean isLinkedToMajority() {
-        return votes() && census.voters().isMajority(1 + count(peer -> census.is(peer.origin(), CensusEntry::mayVote)));
+    /** Returns whether this member and its synced peers hold enough slots to retire a voter. */
+    boolean mayRetire() {
+        return votes()
+                && mayChangeVoters(
+                        census.voters(),
+                        voter -> (voter.equals(self) || isSynced(voter, peer -> true))
+                                && census.is(voter, CensusEntry::mayVote));
+    }
+
+    /**
+     * Returns whether some voters may change the voter set. Half of them have every confirmed write, and may do so if the
+     * other half cannot: because it lacks the oldest voter, or has ended.
+     */
+    boolean mayChangeVoters(VoterSet voters, Predicate<Origin> agrees) {
+        List<Origin> others = voters.members().stream().filter(agrees.negate()).toList();
+        int agreeing = voters.members().size() - others.size();
+        if (voters.isMajority(agreeing)) {
+            return true;
+        }
+        // A member that has restarted since may remember a voter set that the others have long changed.
+        return census.isSelfSizing()
+                && voters.intersectsEveryMajority(agreeing)
+                && others.stream().allMatch(census::sawFail)
+                && (agrees.test(Collections.min(voters.members(), Census.OLDEST_FIRST))
+                        || others.stream().allMatch(exits::hasEnded));
+    }
+
+    /**
+     * Returns whether the survivors may retire the absent voters without a majority. A firewall can also close ports, so a
+     * minority needs the seeds as a second witness. It also waits for voters that can return with their directories.
+     */
+    boolean mayTakeOver() {
+        if (!census.isSelfSizing() || !census.isMajorityUsed() || !census.isHalfAbsent() || !haveAbsentVotersEnded()) {
+            return false;
+        }
+        boolean isHalfWithoutVote = !census.mayAbsentBeMajority() && state.hasTakenSlot() && !isRecovered();
+        boolean areGone = census.absentVoterEntries().stream()
+                .allMatch(entry ->
+                        exits.isDelisted(entry.member()) && (entry.storage().directory() == 0 || exits.isExact()));
+        return (isHalfWithoutVote || areGone)
+                && (census.suspended() == null || 1 + count(this::isInformed) >= writers.present());
+    }
+
+    private boolean haveAbsentVotersEnded() {
+        List<CensusEntry> absent = census.absentVoterEntries();
+        return !absent.isEmpty() && absent.stream().allMatch(entry -> exits.hasEnded(entry.member()));
+    }
+
+    /** Returns whether the present members hold too few slots for a majority. */
+    boolean lacksVoters() {
+        return !census.voters().isMajority(census.listedVoters() - census.absentVoters());
+    }
+
+    /** Returns whether the absent voters stay in the set unless members return, join or are retired by an operator. */
+    boolean isOutvoted() {
+        return !mayChangeVoters(census.voters(), writers::isPresent) && !mayTakeOver();
+    }
+
+    /** Returns whether a lenient call needs no majority: one of two voters must do, and so must a sole survivor. */
+    boolean isMajorityWaived() {
+        return census.voters().size() < 3 || (census.isSelfSizing() && lacksVoters() && haveAbsentVotersEnded());
+    }
+
+    /** Returns whether the present members are fewer than half, so that no retirement is about to restore a majority. */
+    boolean isMinority() {
+        VoterSet voters = census.voters();
+        return !hasLeft()
+                && (writers.present() < VoterSet.majorityOf(census.floor())
+                        || !voters.intersectsEveryMajority(writers.present()));
+    }
+
+    int voters() {
+        return census.voters().size();
     }
 
     /** Returns with how many peers this member has to sync to gain its vote, or to acknowledge a retirement. */
     int neededPeers() {
-        if (writers.expected() == 0 || hasLeft() || !isWaiting()) {
+        if (!census.isMajorityUsed() || hasLeft() || !isWaiting()) {
             return 0;
         }
         long voters = writers.members().stream()
@@ -324,12 +431,20 @@ final class VoterTracker implements Voters {
         return !isRecovered()
                 && census.isCopy()
                 && count(peer -> peer.isRestarted() || peer.isRecovered()) == 0
-                && synced.size() + 1 >= writers.expected();
+                && synced.size() + 1 >= writers.expected()
+                && founding.isUnopposed();
     }
 
     /** Returns how many absent members the present ones must outnumber to be a majority. */
     int opposingMembers() {
-        if (census.absentVoters() == 0) {
+        boolean isUnfounded = census.isSelfSizing()
+                && census.isMajorityUsed()
+                && !hasLeft()
+                && lacksVoters()
+                && (census.absentVoters() > 0 || !mayFound());
+        if (isUnfounded) {
+            return Math.max(census.absentVoters(), writers.present());
+        } else if (census.absentVoters() == 0) {
             return 0;
         }
         // A restarted peer has no entry until it is ready, and probably stands for an absent run.
@@ -340,7 +455,9 @@ final class VoterTracker implements Voters {
 
     /** Records the leave, before it is written to the census. One that lowers the size leaves no slot to keep. */
     void leave() {
-        if (census.is(self, CensusEntry::mayVote) && census.listedVoters() <= writers.expected()) {
+        if (!census.isSelfSizing()
+                && census.is(self, CensusEntry::mayVote)
+                && census.listedVoters() <= writers.expected()) {
             census.all().forEach(entry -> censusAtLeave.put(entry.member(), entry));
         }
     }
@@ -391,11 +508,7 @@ final class VoterTracker implements Voters {
      * then needs every linked one, and more than half of the {@link #lastPeers}, in case a link was lost to a partition.
      */
     boolean isAmongLeavers(Confirm call, Set<Origin> members) {
-        return hasLeft()
-                && call.majority()
-                && members.isEmpty()
-                && writers.expected() > 1
-                && census.absentVoters() == 0;
+        return hasLeft() && call.majority() && members.isEmpty() && census.absentVoters() == 0;
     }
 
     int neededAmongLeavers(int linked) {
@@ -464,8 +577,16 @@ final class VoterTracker implements Voters {
     /** A peer that has left or failed does not count, although its link may still be open. */
     private int count(Predicate<Peer> condition) {
         return (int) synced.values().stream()
-                .filter(peer ->
-                        condition.test(peer) && writers.isPresent(peer.origin()) && !census.hasLeft(peer.origin()))
+                .filter(peer -> condition.test(peer) && remains(peer))
                 .count();
+    }
+
+    private boolean isSynced(Origin member, Predicate<Peer> condition) {
+        Peer peer = synced.get(member);
+        return peer != null && condition.test(peer) && remains(peer);
+    }
+
+    private boolean remains(Peer peer) {
+        return writers.isPresent(peer.origin()) && !census.hasLeft(peer.origin());
     }
 }

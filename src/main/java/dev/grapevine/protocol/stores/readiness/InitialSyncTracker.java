@@ -22,6 +22,7 @@ import dev.grapevine.protocol.step.Filling.Stage;
 import dev.grapevine.protocol.step.PeerSearch;
 import dev.grapevine.protocol.step.Time;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -155,6 +156,13 @@ final class InitialSyncTracker {
         unmet = EnumSet.noneOf(ReadinessCondition.class);
         timeoutFrom = now.nanos();
         graceFrom = now.nanos();
+    }
+
+    long dialWaitNanos() {
+        return possiblePeers == 0
+                ? 0
+                : Collections.min(List.of(SEED_DIAL_WAIT, settings.readyGracePeriod(), settings.readyTimeout()))
+                        .toNanos();
     }
 
     void linkUp(Origin origin, Time now) {

@@ -90,6 +90,11 @@ public final class ReadinessCore {
         tracker.join(possiblePeers, expectedMembers, now);
     }
 
+    /** Returns how long after its join a member without a ready peer waits at least for a running cluster to dial it. */
+    public long dialWaitNanos() {
+        return tracker.dialWaitNanos();
+    }
+
     /** Sends the list of stores, so that a joining peer knows what to wait for. It must precede their digests. */
     public void linkUp(Origin peer, Time now, Effects out) {
         tracker.linkUp(peer, now);

@@ -13,6 +13,8 @@ import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.peer.FakeCluster;
 import dev.grapevine.protocol.step.DirectoryId;
+import dev.grapevine.protocol.step.LinkLoss;
+import dev.grapevine.protocol.step.SeedReach;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.Voters;
 import dev.grapevine.protocol.stores.replica.DeadMembers;
@@ -39,8 +41,11 @@ class VoterTrackerTest {
     private final DeadMembers dead = new DeadMembers();
     private final WriterRegistry writers = new WriterRegistry(SELF, dead, now);
     private final Census census = new Census(SELF, writers, dead, () -> store, () -> false, now);
-    private final VoterTracker tracker = new VoterTracker(SELF, new FakeCluster(), writers, census);
-    private final CensusWriter writer = new CensusWriter(SELF, census, tracker, writers, List.of(), now);
+    private final ExitDetector exits = new ExitDetector(now);
+    private final FoundingGuard founding =
+            new FoundingGuard(census, writers, exits, () -> new SeedReach(true, 0, List.of(), List.of()));
+    private final VoterTracker tracker = new VoterTracker(SELF, new FakeCluster(), writers, census, exits, founding);
+    private final CensusWriter writer = new CensusWriter(SELF, census, tracker, exits, writers, List.of(), now);
 
     @ParameterizedTest
     @CsvSource({
@@ -224,7 +229,7 @@ class VoterTrackerTest {
     private void lose(int... numbers) {
         for (int number : numbers) {
             change(number, MemberStatus.DEAD);
-            tracker.linkDown(member(number));
+            tracker.linkDown(member(number), LinkLoss.SILENT);
         }
     }
 
