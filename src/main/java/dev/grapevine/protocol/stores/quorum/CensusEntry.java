@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One run of a member in the {@link Census}. Its encoding is stored data.
  *
- * <p>Only the run itself writes its entry. Others record its absence in a <i>note</i>, a copy under a second key that
+ * <p>Only the run itself writes its entry, unless it is enrolled at the first use of a majority. Others record its absence in a <i>note</i>, a copy under a second key that
  * applies while the entry exists. A stale member's note therefore cannot undo the entry's removal.
  *
  * @param isVoter whether a majority may have included this run, or one that it continues

@@ -76,6 +76,15 @@ final class CensusWriter {
 
     /** Returns the writes that are due. */
     List<Input.Write> tick(Time now) {
+        tracker.firstVoters().stream()
+                .map(member -> CensusEntry.running(member, true, DirectoryId.NONE))
+                .forEach(entry -> write(entry.key(), entry.value()));
+        if (keepsEntry() && census.lacksMark()) {
+            write(Census.MAJORITY_MARK, MARK_VALUE);
+        }
+        if (!writes.isEmpty()) {
+            return take();
+        }
         boolean isNew = tracker.state() == VoterState.RECOVERING && !hasOwnSlot();
         isRetiring = false;
         tracker.evaluate();
@@ -88,9 +97,6 @@ final class CensusWriter {
         absentFrom = new HashMap<>();
         census.absentVoterEntries()
                 .forEach(entry -> absentFrom.put(entry.member(), earlier.getOrDefault(entry.member(), now.nanos())));
-        if (census.lacksMark()) {
-            write(Census.MAJORITY_MARK, MARK_VALUE);
-        }
         if (!census.absent().isEmpty() && isOldest(entry -> true)) {
             census.absent().forEach(entry -> maintain(entry, isAging));
             breakTie();

@@ -137,7 +137,7 @@ public final class ExitDetector {
         return listing.isExact();
     }
 
-    /** Returns the dead members that may still run. */
+    /** Returns the dead members that may still run, in the order of their deaths. */
     List<Origin> silentMembers() {
         return dead.keySet().stream()
                 .filter(member -> !hasEnded(member) && !isDelisted(member))

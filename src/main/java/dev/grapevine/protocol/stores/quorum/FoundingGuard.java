@@ -82,16 +82,22 @@ final class FoundingGuard {
         if (!reach.silent().isEmpty() && (census.absentVoters() > 0 || !reach.isMajority())) {
             return "These seeds do not answer: " + names(reach.silent().stream());
         }
-        // Before the first use of a majority, the members that ran together stand in for the voters.
-        List<Origin> strangers = exits.silentMembers().stream()
-                .filter(member -> !writers.isRunning(member.id()) && !census.is(member, CensusEntry::isVoter))
-                .toList();
-        if (Math.min(strangers.size(), writers.recentPeak() - writers.present()) >= writers.present()) {
+        List<Origin> strangers = strangers();
+        if (strangers.size() >= writers.present()) {
             return "These members do not answer: " + names(strangers.stream().map(exits::nameOf));
         }
         long searchFrom = outsiderAt == null || reach.isListed() ? joinedAt : outsiderAt;
         boolean mayBeDialled = now - searchFrom < dialWait && !(hasSettledPeer && reach.reached() > 0);
         return isFirstSet && mayBeDialled ? "This member is still looking for a running cluster" : null;
+    }
+
+    /** Returns the silent members that ran together with the present ones, and are not known to have been voters. */
+    List<Origin> strangers() {
+        List<Origin> lost = exits.silentMembers().stream()
+                .filter(member -> !writers.isRunning(member.id()) && !census.is(member, CensusEntry::isVoter))
+                .toList();
+        int missing = Math.max(0, writers.recentPeak() - writers.present());
+        return lost.subList(Math.max(0, lost.size() - missing), lost.size());
     }
 
     private static String names(Stream<String> all) {

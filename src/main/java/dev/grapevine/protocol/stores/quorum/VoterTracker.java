@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.stores.quorum;
 
+import java.util.stream.Stream;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.Input.Confirm;
@@ -262,6 +263,21 @@ final class VoterTracker implements Voters {
                 && members >= VoterSet.majorityOf(Math.min(size, known))
                 && coversKnownMembers
                 && (!isGuarded || mayFound());
+    }
+
+    /**
+     * Returns the voters if the first use of a majority comes while the cluster runs, or else nothing. No write has been
+     * confirmed yet, so all members qualify without a sync, and a paused one delays nothing.
+     */
+    List<Origin> firstVoters() {
+        boolean isFirstUse = isRecovered()
+                && census.isMajorityUsed()
+                && census.all().isEmpty()
+                && !hasLeft()
+                && !cluster.isPartial();
+        return isFirstUse && mayFound()
+                ? Stream.concat(writers.members().stream(), founding.strangers().stream()).toList()
+                : List.of();
     }
 
     private boolean mayFound() {
