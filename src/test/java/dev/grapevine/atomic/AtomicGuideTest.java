@@ -5,9 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.codec.JsonCodec;
-import dev.grapevine.lease.Leases;
 import dev.grapevine.replicated.AtomicMap;
-import dev.grapevine.replicated.AtomicMapOptions;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.simulation.Seeds;
 import dev.grapevine.simulation.SimulatedCluster;
@@ -48,11 +46,10 @@ class AtomicGuideTest {
         private final AtomicMap<String, String> requests;
         private final AtomicMap<String, String> codes;
 
-        Checkout(Grapevine grapevine, Leases leases) {
-            AtomicMapOptions oneDay = AtomicMapOptions.defaults().withTimeToLive(Duration.ofDays(1));
-            numbers = grapevine.atomicMap("numbers", JsonCodec.of(Long.class), leases.rule());
-            requests = grapevine.atomicMap("requests", Codecs.utf8(), leases.rule(), oneDay);
-            codes = grapevine.atomicMap("codes", Codecs.utf8(), leases.rule());
+        Checkout(Grapevine grapevine) {
+            numbers = grapevine.atomicMap("numbers", JsonCodec.of(Long.class));
+            requests = grapevine.atomicMap("requests", Codecs.utf8());
+            codes = grapevine.atomicMap("codes", Codecs.utf8());
         }
 
         /** No two callers get the same number. */
@@ -62,7 +59,8 @@ class AtomicGuideTest {
 
         /** All callers with one idempotency key get the first caller's order id. */
         Mono<String> claim(String idempotencyKey, String orderId) {
-            return requests.putIfAbsent(idempotencyKey, orderId).defaultIfEmpty(orderId);
+            return requests.putIfAbsent(idempotencyKey, orderId, Duration.ofDays(1))
+                    .defaultIfEmpty(orderId);
         }
 
         Mono<Void> issue(String code, String user) {
@@ -81,13 +79,11 @@ class AtomicGuideTest {
     static class Shop {}
 
     private static <T> List<T> race(long seed, BiFunction<Checkout, Integer, Mono<T>> call) {
-        AtomicCluster atomic = AtomicCluster.start(
-                SimulatedCluster.builder().members(3).expectedMembers(3).seed(seed), Replicas.majority());
+        AtomicCluster atomic =
+                AtomicCluster.start(SimulatedCluster.builder().members(3).seed(seed), Replicas.majority());
         SimulatedCluster cluster = atomic.cluster();
-        List<Checkout> members = IntStream.range(0, 3)
-                .mapToObj(cluster::node)
-                .map(node -> new Checkout(node, node.leases(Replicas.majority())))
-                .toList();
+        List<Checkout> members =
+                IntStream.range(0, 3).mapToObj(cluster::node).map(Checkout::new).toList();
         atomic.await(members.get(0).issue("4711", "ann"));
         cluster.scheduler()
                 .schedule(
@@ -148,7 +144,7 @@ class AtomicGuideTest {
     @Test
     void aCallThatIsSubscribedToBeforeTheStartWaitsForIt() {
         try (Grapevine node = Grapevine.builder("early").bind("127.0.0.1:0").build()) {
-            StepVerifier.create(new Checkout(node, node.leases(Replicas.all())).nextOrderNumber())
+            StepVerifier.create(new Checkout(node).nextOrderNumber())
                     .then(() -> node.start().block(Duration.ofSeconds(20)))
                     .expectNext(1L)
                     .expectComplete()
@@ -160,7 +156,7 @@ class AtomicGuideTest {
     void aCallThatWaitsForTheStartFailsWithoutEffectIfTheNodeIsClosed() {
         Grapevine node = Grapevine.builder("never").build();
 
-        StepVerifier.create(new Checkout(node, node.leases(Replicas.all())).nextOrderNumber())
+        StepVerifier.create(new Checkout(node).nextOrderNumber())
                 .then(node::close)
                 .expectErrorMessage("A call on atomic map 'numbers' failed without effect: The node has stopped")
                 .verify(Duration.ofSeconds(20));
