@@ -69,7 +69,7 @@ class CallsAtAnyTimeTest extends LoopbackNodes {
                 new Call(
                         "majorityOnly",
                         node -> map(node).majorityOnly().put("a", "b"),
-                        "0 of 1 expected members",
+                        "has not joined yet",
                         STOPPED));
     }
 

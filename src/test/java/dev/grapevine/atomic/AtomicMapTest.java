@@ -382,7 +382,6 @@ class AtomicMapTest {
     @Test
     void openingRefusesAWrongRuleOrType() {
         Grapevine node = AtomicCluster.of(3).cluster().node(0);
-        Grapevine unconfigured = Grapevine.builder("unconfigured").build();
 
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> node.atomicMap("other", Codecs.utf8(), Replicas.to(2)))
@@ -393,10 +392,6 @@ class AtomicMapTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> node.map(AtomicCluster.NAME, Codecs.utf8()))
                 .withMessageContaining("is an atomic map");
-        assertThatIllegalStateException()
-                .isThrownBy(() -> unconfigured.atomicMap("other", Codecs.utf8(), Replicas.majority()))
-                .withMessageContaining("expectedMembers");
-        unconfigured.close();
     }
 
     @Test

@@ -7,13 +7,14 @@ import org.jspecify.annotations.NullMarked;
  * How the entries of a {@link SeedListing} have answered this node. A lookup without an answer is one entry.
  *
  * @param isListed whether an address is this node's own
+ * @param hasMetSeed whether an address has led to another member at any time
  * @param reached the number of addresses of other members
  * @param refusing the addresses at which no member runs
  * @param silent the remaining addresses and lookups
  * @hidden
  */
 @NullMarked
-public record SeedReach(boolean isListed, int reached, List<String> refusing, List<String> silent) {
+public record SeedReach(boolean isListed, boolean hasMetSeed, int reached, List<String> refusing, List<String> silent) {
 
     /** Returns whether more than half of the entries lead to this node or to its peers. */
     public boolean isMajority() {
@@ -22,6 +23,6 @@ public record SeedReach(boolean isListed, int reached, List<String> refusing, Li
 
     /** Returns whether the entries name only other hosts, and none of those runs a member that this node has met. */
     public boolean isOutsider() {
-        return !isListed && reached == 0 && refusing.size() + silent.size() > 0;
+        return !isListed && !hasMetSeed && refusing.size() + silent.size() > 0;
     }
 }

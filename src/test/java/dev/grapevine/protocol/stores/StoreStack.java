@@ -123,7 +123,7 @@ public final class StoreStack implements AntiEntropyCore.Listener, QuorumCore.No
 
     @Override
     public SeedReach seedReach() {
-        return new SeedReach(true, 0, List.of(), List.of());
+        return new SeedReach(true, false, 0, List.of(), List.of());
     }
 
     @Override

@@ -1,5 +1,7 @@
 package dev.grapevine.protocol.stores.quorum;
 
+import java.util.Objects;
+import dev.grapevine.membership.MemberId;
 import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
@@ -50,7 +52,7 @@ public final class ExitDetector {
         }
     }
 
-    private final Map<Origin, Run> present = new HashMap<>();
+    private final Map<MemberId, Run> present = new HashMap<>();
     private final Map<Origin, Run> dead = new LinkedHashMap<>();
     private SeedListing listing = SeedListing.NONE;
     private Time lastStep;
@@ -102,7 +104,7 @@ public final class ExitDetector {
     void memberChanged(Member member, MemberStatus status) {
         Run known = find(member.origin());
         Run run = known == null ? new Run(member) : known;
-        present.remove(member.origin());
+        present.remove(member.id(), run);
         dead.remove(member.origin());
         run.member = member;
         run.wasListed |= isListed(run);
@@ -110,8 +112,7 @@ public final class ExitDetector {
             run.evidence = Evidence.NONE; // it has refuted the suspicion through another member
         }
         if (status.isPresent()) {
-            present.values().removeIf(earlier -> earlier.member.id().equals(member.id()));
-            present.put(member.origin(), run);
+            present.put(member.id(), run);
         } else if (status == MemberStatus.DEAD) {
             BoundedMaps.put(dead, member.origin(), run, MAX_DEAD);
         }
@@ -150,13 +151,18 @@ public final class ExitDetector {
         return run == null ? member.id().toString() : run.member.name();
     }
 
+    /** Returns the address of one of the {@link #silentMembers}. */
+    String addressOf(Origin member) {
+        return Objects.requireNonNull(dead.get(member)).member.address().toString();
+    }
+
     private boolean isListed(Run run) {
         return listing.addresses().contains(run.member.address());
     }
 
     private @Nullable Run find(Origin member) {
-        Run run = present.get(member);
-        return run == null ? dead.get(member) : run;
+        Run run = present.get(member.id());
+        return run != null && run.member.origin().equals(member) ? run : dead.get(member);
     }
 
     private Stream<Run> runs() {

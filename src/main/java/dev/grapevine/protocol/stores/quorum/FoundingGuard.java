@@ -29,9 +29,10 @@ final class FoundingGuard {
 
     private long joinedAt;
 
-    /** When this member was last outside its seeds without having reached one. */
+    /** When this member, which is outside its seeds, has reached the first one. */
     private @Nullable Long outsiderAt;
 
+    private boolean wasOutsider;
     private long now;
     private boolean isOverridden;
 
@@ -74,15 +75,18 @@ final class FoundingGuard {
         }
         SeedReach reach = seeds.get();
         boolean isFirstSet = census.listedVoters() == 0;
-        if (isFirstSet && reach.isOutsider()) {
-            outsiderAt = now;
-            return "This member is not among its seeds, and has reached none of them: "
-                    + names(Stream.concat(reach.refusing().stream(), reach.silent().stream()));
-        }
-        if (!reach.silent().isEmpty() && (census.absentVoters() > 0 || !reach.isMajority())) {
+        boolean isOutsider = isFirstSet && reach.isOutsider();
+        outsiderAt = isOutsider || wasOutsider ? Long.valueOf(now) : outsiderAt;
+        wasOutsider = isOutsider;
+        // Silent members that this one has run with are counted instead of their addresses.
+        List<Origin> strangers = strangers();
+        boolean isCounted = strangers.stream().map(exits::addressOf).toList().containsAll(reach.silent());
+        if (!reach.silent().isEmpty() && (census.absentVoters() > 0 || !(reach.isMajority() || isCounted))) {
             return "These seeds do not answer: " + names(reach.silent().stream());
         }
-        List<Origin> strangers = strangers();
+        if (isOutsider) {
+            return "This member is not among its seeds, and has reached none of them: " + names(reach.refusing().stream());
+        }
         if (strangers.size() >= writers.present()) {
             return "These members do not answer: " + names(strangers.stream().map(exits::nameOf));
         }

@@ -43,7 +43,7 @@ class VoterTrackerTest {
     private final Census census = new Census(SELF, writers, dead, () -> store, () -> false, now);
     private final ExitDetector exits = new ExitDetector(now);
     private final FoundingGuard founding =
-            new FoundingGuard(census, writers, exits, () -> new SeedReach(true, 0, List.of(), List.of()));
+            new FoundingGuard(census, writers, exits, () -> new SeedReach(true, false, 0, List.of(), List.of()));
     private final VoterTracker tracker = new VoterTracker(SELF, new FakeCluster(), writers, census, exits, founding);
     private final CensusWriter writer = new CensusWriter(SELF, census, tracker, exits, writers, List.of(), now);
 
