@@ -32,6 +32,9 @@ public final class LocalSeedRegistry implements SeedRegistry {
 
     private static final Pattern ENTRY = Pattern.compile("([0-9a-f-]{36})_(\\d{1,5})_(\\d{1,18})");
 
+    /** Covers the imprecision of a process's start time, and corrections of the clock. */
+    private static final Duration START_TOLERANCE = Duration.ofMinutes(1);
+
     private final Path directory;
 
     /** Creates the registry that all processes of this user share. */
@@ -65,10 +68,10 @@ public final class LocalSeedRegistry implements SeedRegistry {
                     continue;
                 }
                 try {
-                    if (ProcessHandle.of(Long.parseLong(entry.group(3))).isEmpty()) {
+                    Instant renewed = Files.getLastModifiedTime(file).toInstant();
+                    if (!isRunning(Long.parseLong(entry.group(3)), renewed, now)) {
                         Files.delete(file);
                     } else if (entry.group(1).equals(cluster)) {
-                        Instant renewed = Files.getLastModifiedTime(file).toInstant();
                         ages.put(HOST + ":" + entry.group(2), Duration.between(renewed, now));
                     }
                 } catch (NoSuchFileException ignored) {
@@ -77,6 +80,27 @@ public final class LocalSeedRegistry implements SeedRegistry {
             }
         }
         return ages;
+    }
+
+    /** An entry never expires, so a later process with the same pid must not keep it alive. */
+    private static boolean isRunning(long pid, Instant renewed, Instant now) {
+        ProcessHandle process = ProcessHandle.of(pid).orElse(null);
+        if (process == null || isZombie(pid)) {
+            return false;
+        }
+        Instant latestStart = renewed.plus(START_TOLERANCE);
+        return now.isBefore(latestStart)
+                || process.info().startInstant().filter(latestStart::isBefore).isEmpty();
+    }
+
+    /** The JDK counts a process as alive until its parent has collected its exit status. */
+    private static boolean isZombie(long pid) {
+        try {
+            String stat = Files.readString(Path.of("/proc", Long.toString(pid), "stat"), StandardCharsets.ISO_8859_1);
+            return stat.startsWith(") Z", stat.lastIndexOf(')'));
+        } catch (IOException notLinux) {
+            return false;
+        }
     }
 
     @Override

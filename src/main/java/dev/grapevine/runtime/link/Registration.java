@@ -58,7 +58,9 @@ public final class Registration {
     private List<String> addresses = List.of();
     private List<String> malformed = List.of();
     private List<Address> unreached = List.of();
+    private List<String> lapsed = List.of();
     private boolean awaitsRenewals;
+    private boolean hasFailed;
     private boolean hasBegun;
     private boolean isOutageLogged;
 
@@ -112,6 +114,16 @@ public final class Registration {
         return addresses;
     }
 
+    /** Returns whether the entry with one of the {@link #addresses} is no longer renewed. */
+    boolean hasLapsed(String address) {
+        return lapsed.contains(address);
+    }
+
+    /** Returns whether the {@link #addresses} include those of all running members. */
+    boolean showsWhoRuns() {
+        return isAvailable() && !awaitsRenewals;
+    }
+
     boolean isExact() {
         return registry.isExact();
     }
@@ -129,7 +141,7 @@ public final class Registration {
                     "instances are registered and running, but not reachable; a starting node stays unready meanwhile",
                     unreached.toString());
         }
-        return !isAvailable() || awaitsRenewals || !unreached.isEmpty() || claim.isContested();
+        return !showsWhoRuns() || !unreached.isEmpty() || claim.isContested();
     }
 
     /** Returns why the node must not start a cluster, or null. */
@@ -149,6 +161,7 @@ public final class Registration {
                 .map(this::accept)
                 .doOnError(error -> {
                     availableSince = null;
+                    hasFailed = true;
                     claim.wrote(null);
                     isOutageLogged |= warn(
                             "the seed registry is unavailable; a starting node stays unready meanwhile",
@@ -196,15 +209,20 @@ public final class Registration {
         List<String> invalid = new ArrayList<>();
         List<Address> expired = new ArrayList<>();
         List<Address> renewed = new ArrayList<>();
+        List<String> overdue = new ArrayList<>();
         new TreeMap<>(entries).forEach((text, age) -> {
             Address address = parse(text);
             if (address == null) {
                 invalid.add(text);
+            } else if (isExact()) {
+                current.add(text); // its process runs, even if a debugger keeps it from renewing
             } else if (age.abs().compareTo(MAX_AGE) > 0) { // negative after the registry's clock was set back
                 expired.add(address);
             } else {
                 current.add(text);
-                if (!isExact() && age.abs().toNanos() < RENEWAL_NANOS && !address.equals(self)) {
+                if (age.toNanos() >= RENEWAL_NANOS) {
+                    overdue.add(text);
+                } else if (age.abs().toNanos() < RENEWAL_NANOS && !address.equals(self)) {
                     renewed.add(address);
                 }
             }
@@ -219,7 +237,8 @@ public final class Registration {
         addresses = current;
         malformed = invalid;
         unreached = renewed.stream().filter(isMember.negate()).toList();
-        boolean isSettled = isExact() || now - availableSince >= RENEWAL_NANOS;
+        boolean isSettled = now - availableSince >= RENEWAL_NANOS;
+        lapsed = isSettled || !hasFailed ? overdue : List.of();
         awaitsRenewals = !isSettled && !expired.isEmpty();
         return isSettled ? expired : List.of();
     }

@@ -24,6 +24,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -45,6 +47,7 @@ public final class SeedResolver {
     static final Pattern LITERAL = Pattern.compile("[0-9.]+|.*:.*");
 
     private static final String PROVIDER = "the seed provider";
+    private static final String REGISTRY = "the seed registry";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(SeedProvider.PATIENCE_SECONDS);
 
@@ -56,6 +59,9 @@ public final class SeedResolver {
 
     private static final Duration LOOKUP_REFRESH = Duration.ofSeconds(10);
     private static final Duration MIN_REFRESH = Duration.ofSeconds(1);
+
+    /** Calls that need a majority may be waiting for the answer. */
+    private static final Duration UNANSWERED_REFRESH = Duration.ofSeconds(3);
 
     /** The backoff of an unready node grows slowly, so that retries cover the whole grace period. */
     private static final Duration FIRST_RETRY = Duration.ofMillis(250);
@@ -98,6 +104,13 @@ public final class SeedResolver {
     /** The errors of the last round by subject, so that each is logged once. */
     private SortedMap<String, String> lastErrors = new TreeMap<>();
 
+    /** The subjects whose lookups fail because a name does not exist. */
+    private final Set<String> denied = new TreeSet<>();
+
+    /** The hosts by which a name may list this node. */
+    private final Set<String> ownHosts = new TreeSet<>();
+
+    private Disposable checks = Disposables.disposed();
     private Input.@Nullable Seeds lastEmitted;
     private @Nullable Long failingSince;
     private long retries;
@@ -125,6 +138,7 @@ public final class SeedResolver {
         this.random = random;
         this.phase = phase;
         this.names = new NameRetries(transport);
+        this.ownHosts.add(self.host());
         this.listedAt = transport.scheduler().now(TimeUnit.NANOSECONDS)
                 + transport.listingDelay().toNanos();
     }
@@ -169,9 +183,14 @@ public final class SeedResolver {
         if (registration != null && refresh.compareTo(LOOKUP_REFRESH) > 0) {
             refresh = LOOKUP_REFRESH; // the entry would expire
         }
+        if (isExact()) {
+            refresh = MIN_REFRESH; // it may be the only evidence that a voter has ended
+        }
         long nanos = (refresh.compareTo(MIN_REFRESH) < 0 ? MIN_REFRESH : refresh).toNanos();
         if (lastEmitted != null && needsRetry(lastEmitted)) {
             nanos = Math.min(nanos, FIRST_RETRY.toNanos() + retries++ * RETRY_INCREMENT.toNanos());
+        } else if (lastEmitted != null && !lastEmitted.listing().unanswered().isEmpty()) {
+            nanos = Math.min(nanos, UNANSWERED_REFRESH.toNanos());
         }
         return Duration.ofNanos(nanos - nanos / 4 + random.nextLong(nanos / 2));
     }
@@ -198,46 +217,94 @@ public final class SeedResolver {
 
     /** Runs one round, which resolves all current seeds. */
     private Mono<Input.Seeds> lookUp() {
-        Round round = new Round(
-                new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), new TreeSet<>());
+        Round round = new Round();
         return queryProvider(round)
                 .and(registration == null ? Mono.empty() : registration.renew())
-                .thenMany(Flux.defer(() -> Flux.fromIterable(parseSeeds(round.errors()))))
+                .thenMany(Flux.defer(() -> Flux.fromIterable(parseSeeds(round.errors))))
                 .concatMap(seed -> addresses(seed, round))
                 .then(Mono.fromSupplier(() -> end(round)));
     }
 
     private Input.Seeds end(Round round) {
-        lastResults = round.results();
+        lastResults = round.results;
         // A failed lookup falls back on its previous result, so only a seed without any is missing.
         boolean incomplete = lastResults.isEmpty()
                 || lastResults.containsValue(List.<Address>of())
                 || (provider != null && provided.isEmpty());
-        List<Address> all = merged(round.results(), round.errors());
-        logErrors(round.errors());
+        List<Address> all = merged(round.results, round.errors);
+        logErrors(round.errors);
         boolean providerFailed =
-                round.errors().containsKey(PROVIDER) || (registration != null && !registration.isAvailable());
+                round.errors.containsKey(PROVIDER) || (registration != null && !registration.isAvailable());
         boolean isReady = phase.get() == Phase.READY;
+        check(round, !isReady && mayPredateSelf(all));
         return new Input.Seeds(
                 all,
-                all.stream().filter(round.fixed()::contains).toList(),
+                all.stream().filter(round.fixed::contains).toList(),
                 all.stream()
-                        .filter(seed -> providerFailed || round.outdated().contains(seed))
+                        .filter(seed -> providerFailed || round.outdated.contains(seed))
                         .toList(),
                 live(all, round),
-                isReady ? List.of() : List.copyOf(round.silent()),
+                isReady ? List.of() : List.copyOf(round.silent),
                 incomplete,
-                (names.endRound() || (!isReady && mayPredateSelf(all)))
-                        && round.silent().isEmpty(),
+                (names.endRound() || (!isReady && mayPredateSelf(all))) && round.silent.isEmpty(),
                 registration != null && !isReady && registration.isInconclusive(),
                 registration == null ? null : registration.conflict(),
-                new SeedListing(all, List.copyOf(round.silent()), registration != null && registration.isExact()));
+                listing(all, round));
+    }
+
+    /**
+     * Finds out which failed names do not exist, and how a name would list this node. No round waits for that, and the
+     * checks run one at a time, so that they leave the resolver a thread. Late results count for the next round.
+     */
+    private void check(Round round, boolean seeksSelf) {
+        denied.retainAll(round.denials.keySet());
+        if (!checks.isDisposed()) {
+            return;
+        }
+        Mono<List<Address>> own = seeksSelf ? transport.resolve(self).onErrorComplete() : Mono.empty();
+        checks = Flux.fromIterable(round.denials.entrySet())
+                .concatMap(denial -> denial.getValue().doOnNext(isDenied -> {
+                    if (isDenied) {
+                        denied.add(denial.getKey());
+                    } else {
+                        denied.remove(denial.getKey());
+                    }
+                }))
+                .then(own)
+                .subscribe(found -> found.forEach(address -> ownHosts.add(address.host())));
+    }
+
+    private SeedListing listing(List<Address> all, Round round) {
+        Set<Address> listed = new TreeSet<>();
+        round.results.forEach((name, found) -> {
+            if (!denied.contains(name) && !round.expanded.contains(name) && !hasLapsed(name)) {
+                listed.addAll(found);
+            }
+        });
+        Set<String> unanswered = new TreeSet<>(round.failed);
+        unanswered.removeIf(name -> denied.contains(name) || hasLapsed(name));
+        if (registration != null && !registration.showsWhoRuns()) {
+            unanswered.add(REGISTRY);
+        }
+        return new SeedListing(all.stream().filter(listed::contains).toList(), List.copyOf(unanswered), isExact());
+    }
+
+    /** Returns whether a seed comes only from an entry of the registry that is no longer renewed. */
+    private boolean hasLapsed(String name) {
+        return registration != null
+                && registration.hasLapsed(name)
+                && parse(unregistered(), new TreeMap<>()).stream()
+                        .noneMatch(seed -> seed.toString().equals(name));
+    }
+
+    private boolean isExact() {
+        return registration != null && registration.isExact();
     }
 
     /** An answer that lacks this node may be older than the members that now hold the data. */
     private boolean mayPredateSelf(List<Address> found) {
         return transport.scheduler().now(TimeUnit.NANOSECONDS) - listedAt < 0
-                && found.stream().noneMatch(address -> address.host().equals(self.host()))
+                && found.stream().noneMatch(address -> ownHosts.contains(address.host()))
                 && parseSeeds(new TreeMap<>()).stream()
                         .anyMatch(seed -> !(seed instanceof Seed.Host host && isLiteralOrLocal(host.address())));
     }
@@ -245,12 +312,12 @@ public final class SeedResolver {
     /** An address outlasts one failed lookup, which may be a passing fault instead of the end of its instance. */
     private List<Address> live(List<Address> all, Round round) {
         long now = transport.scheduler().now(TimeUnit.NANOSECONDS);
-        failingSince = round.outdated().isEmpty() ? null : Objects.requireNonNullElse(failingSince, now);
+        failingSince = round.outdated.isEmpty() ? null : Objects.requireNonNullElse(failingSince, now);
         if (lastEmitted != null && failingSince != null && now - failingSince < CACHED_FAILURE.toNanos()) {
-            lastEmitted.live().stream().filter(round.outdated()::contains).forEach(round.live()::add);
+            lastEmitted.live().stream().filter(round.outdated::contains).forEach(round.live::add);
         }
-        round.live().removeAll(round.fixed());
-        return all.stream().filter(round.live()::contains).toList();
+        round.live.removeAll(round.fixed);
+        return all.stream().filter(round.live::contains).toList();
     }
 
     /** Queries the provider. If it fails, its last result stays in use. */
@@ -259,30 +326,46 @@ public final class SeedResolver {
         if (source == null) {
             return Mono.empty();
         }
-        return limited(Mono.defer(source::seeds).publishOn(transport.scheduler()), () -> round.silent()
-                        .add(PROVIDER))
+        return limited(PROVIDER, Mono.defer(source::seeds).publishOn(transport.scheduler()), round)
                 .defaultIfEmpty(List.of())
                 .doOnNext(seeds -> provided = seeds)
-                .doOnError(error -> round.errors().put(PROVIDER, String.valueOf(error)))
+                .doOnError(error -> round.errors.put(PROVIDER, String.valueOf(error)))
                 .onErrorComplete()
                 .then();
     }
 
-    private <T> Mono<T> limited(Mono<T> lookup, Runnable onSilence) {
-        return limited(lookup, error -> Mono.just(UnknownNames.isAnswer(error)), onSilence);
+    private <T> Mono<T> limited(String name, Mono<T> lookup, Round round) {
+        return limited(
+                name, lookup, error -> Mono.just(UnknownNames.isAnswer(error)), () -> round.silent.add(name), round);
     }
 
-    /** Applies the timeout, and calls back if the lookup fails without showing that no cluster is running. */
-    private <T> Mono<T> limited(Mono<T> lookup, Function<Throwable, Mono<Boolean>> isUnknownName, Runnable onSilence) {
+    /**
+     * Applies the timeout, and records a failure.
+     *
+     * @param onSilence called if the failure delays readiness, because it does not show that no cluster is running
+     */
+    private <T> Mono<T> limited(
+            String name,
+            Mono<T> lookup,
+            Function<Throwable, Mono<Boolean>> isUnknownName,
+            @Nullable Runnable onSilence,
+            Round round) {
         return Mono.defer(() -> {
             long start = transport.scheduler().now(TimeUnit.NANOSECONDS);
             return lookup.timeout(TIMEOUT, transport.scheduler()).onErrorResume(error -> {
                 boolean isQuick = transport.scheduler().now(TimeUnit.NANOSECONDS) - start < RESOLVER_TIMEOUT.toNanos();
+                Mono<Boolean> isDenied = Mono.defer(() -> isUnknownName.apply(error))
+                        .onErrorReturn(false)
+                        .cache();
+                round.failed.add(name);
+                if (isQuick) {
+                    round.denials.put(name, isDenied);
+                }
+                if (onSilence == null) {
+                    return Mono.error(error);
+                }
                 Mono<Boolean> isAnswer = isQuick && expectsPeers
-                        ? isUnknownName
-                                .apply(error)
-                                .timeout(TIMEOUT, transport.scheduler())
-                                .onErrorReturn(false)
+                        ? isDenied.timeout(TIMEOUT, Mono.just(false), transport.scheduler())
                         : Mono.just(isQuick);
                 return isAnswer.filter(answered -> !answered)
                         .doOnNext(silent -> onSilence.run())
@@ -292,12 +375,17 @@ public final class SeedResolver {
     }
 
     private List<Seed> parseSeeds(SortedMap<String, String> errors) {
-        TreeMap<String, Seed> seeds = new TreeMap<>();
         List<String> registered = registration == null ? List.of() : registration.addresses();
-        for (String text : Stream.of(configured.stream().map(Seed::toString).toList(), provided, registered)
-                .flatMap(List::stream)
-                .limit(MAX_ADDRESSES)
-                .toList()) {
+        return parse(Stream.concat(unregistered(), registered.stream()), errors);
+    }
+
+    private Stream<String> unregistered() {
+        return Stream.concat(configured.stream().map(Seed::toString), provided.stream());
+    }
+
+    private List<Seed> parse(Stream<String> texts, SortedMap<String, String> errors) {
+        TreeMap<String, Seed> seeds = new TreeMap<>();
+        for (String text : texts.limit(MAX_ADDRESSES).toList()) {
             try {
                 Seed seed = Seed.parse(text, defaultPort);
                 seeds.put(seed.toString(), seed);
@@ -311,8 +399,8 @@ public final class SeedResolver {
     private Mono<List<Address>> addresses(Seed seed, Round round) {
         String name = seed.toString();
         if (seed instanceof Seed.Service service) {
-            Mono<List<Address>> hosts = limited(transport.resolveService(service.name()), () -> round.silent()
-                    .add(name));
+            Mono<List<Address>> hosts = limited(name, transport.resolveService(service.name()), round)
+                    .doOnNext(found -> round.expanded.add(name));
             return withFallback(name, hosts.flatMap(found -> resolveHosts(found, name, round)), round);
         }
         Address host = ((Seed.Host) seed).address();
@@ -321,9 +409,8 @@ public final class SeedResolver {
                 && registration.isExact()
                 && registration.addresses().contains(name);
         return isCertain || configured.contains(seed)
-                ? lookup.delayUntil(
-                        found -> isFixed(host, found).filter(isFixed -> isFixed).doOnNext(isFixed -> round.fixed()
-                                .addAll(found)))
+                ? lookup.delayUntil(found ->
+                        isFixed(host, found).filter(isFixed -> isFixed).doOnNext(isFixed -> round.fixed.addAll(found)))
                 : lookup;
     }
 
@@ -359,20 +446,20 @@ public final class SeedResolver {
 
     private Mono<List<Address>> resolveHost(String name, Address host, Round round) {
         Mono<List<Address>> lookup = phase.get() == Phase.READY || isLiteralOrLocal(host)
-                ? transport.resolve(host).timeout(TIMEOUT, transport.scheduler())
+                ? limited(name, transport.resolve(host), error -> transport.isUnknownName(host, error), null, round)
                 : resolveName(name, host, round);
-        return withFallback(name, isLive(name, host) ? lookup.doOnNext(round.live()::addAll) : lookup, round);
+        return withFallback(name, isLive(name, host) ? lookup.doOnNext(round.live::addAll) : lookup, round);
     }
 
     /** After silence, the name stays silent until it resolves, or fails with a result that is not cached. */
     private Mono<List<Address>> resolveName(String name, Address host, Round round) {
         boolean wasSilent = lastEmitted != null && lastEmitted.silent().contains(name);
-        return limited(names.resolve(host), error -> transport.isUnknownName(host, error), () -> {
-                    names.reset(host);
-                    round.silent().add(name);
-                })
-                .doOnError(error -> wasSilent && !names.isRetried(host), error -> round.silent()
-                        .add(name));
+        Runnable onSilence = () -> {
+            names.reset(host);
+            round.silent.add(name);
+        };
+        return limited(name, names.resolve(host), error -> transport.isUnknownName(host, error), onSilence, round)
+                .doOnError(error -> wasSilent && !names.isRetried(host), error -> round.silent.add(name));
     }
 
     /** A registry has better evidence of who is running, and a fixed list has none. */
@@ -384,12 +471,12 @@ public final class SeedResolver {
     /** Records the result of a lookup, falling back on its last result if it fails. */
     private Mono<List<Address>> withFallback(String name, Mono<List<Address>> lookup, Round round) {
         return lookup.onErrorResume(error -> {
-                    round.errors().put(name, String.valueOf(error));
+                    round.errors.put(name, String.valueOf(error));
                     List<Address> last = lastResults.getOrDefault(name, List.of());
-                    round.outdated().addAll(last);
+                    round.outdated.addAll(last);
                     return Mono.just(last);
                 })
-                .doOnNext(found -> round.results().put(name, found));
+                .doOnNext(found -> round.results.put(name, found));
     }
 
     private static List<Address> flattened(List<List<Address>> lists) {
@@ -424,11 +511,19 @@ public final class SeedResolver {
     }
 
     /** The results and errors of one round by subject, and the addresses that {@link Input.Seeds} singles out. */
-    private record Round(
-            SortedMap<String, List<Address>> results,
-            SortedMap<String, String> errors,
-            Set<Address> fixed,
-            Set<Address> outdated,
-            Set<Address> live,
-            Set<String> silent) {}
+    private static final class Round {
+        final SortedMap<String, List<Address>> results = new TreeMap<>();
+        final SortedMap<String, String> errors = new TreeMap<>();
+        final Set<Address> fixed = new TreeSet<>();
+        final Set<Address> outdated = new TreeSet<>();
+        final Set<Address> live = new TreeSet<>();
+        final Set<String> silent = new TreeSet<>();
+        final Set<String> failed = new TreeSet<>();
+
+        /** For each quick failure, whether it means that the name does not exist. */
+        final SortedMap<String, Mono<Boolean>> denials = new TreeMap<>();
+
+        /** The services whose hosts have results of their own. */
+        final Set<String> expanded = new TreeSet<>();
+    }
 }
