@@ -69,7 +69,8 @@ public interface SeedRegistry {
 
     /**
      * Returns whether the entries are exactly the members that are running. A node that finds only its own entry is
-     * then ready immediately.
+     * then ready immediately. It reads the registry about every second, lets no entry expire, and takes a member whose
+     * entry is gone to have ended.
      *
      * @return {@code false} by default
      */

@@ -84,12 +84,11 @@ class GetLatestTest {
         StepVerifier.create(map(0).getLatest("absent")).expectComplete().verify(LIMIT);
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {2, 3})
-    void aSkippedMemberCatchesUpBeforeItAnswers(int members) {
-        start(members);
+    @Test
+    void aSkippedMemberCatchesUpBeforeItAnswers() {
+        start(3);
         read(1);
-        Partition delay = cluster.partition(members == 2 ? Set.of(0) : Set.of(0, 2), Set.of(1));
+        Partition delay = cluster.partition(Set.of(0, 2), Set.of(1));
         put(0, "new");
 
         CompletableFuture<String> read = map(1).getLatest("k").toFuture();
@@ -177,9 +176,54 @@ class GetLatestTest {
         assertThat(slow).as("slow rounds of 100").isLessThanOrEqualTo(isLossy ? 10 : 0);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void aWriteOnAMemberThatIsCutOffFails(int members) {
+        start(members);
+        cluster.faults().isolate(0, Set.of());
+
+        assertThatThrownBy(() -> put(0, "new"))
+                .isInstanceOf(NotConfirmedException.class)
+                .hasMessageContaining("was applied locally and will replicate, but was not confirmed");
+    }
+
+    @Test
+    void aRemovalOnASkippedMemberRemovesTheValueThatItLacked() {
+        start(3);
+        Partition delay = cluster.partition(Set.of(0, 2), Set.of(1));
+        put(0, "valid");
+
+        CompletableFuture<Void> removal = map(1).remove("k").toFuture();
+        delay.heal();
+        cluster.advance(ofSeconds(1));
+
+        assertThat(removal).isCompleted();
+        assertThat(read(2)).isNull();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3, 4})
+    void noReadMissesACompletedWriteUnderPacketLoss(int members) {
+        start(members);
+        cluster.faults().lossyLink(0, 0.3);
+        int checked = 0;
+
+        for (int round = 0; round < 60; round++) {
+            String value = "v" + round;
+            Mono<String> written = map(0).put("k", value)
+                    .then(map(1).getLatest("k"))
+                    .onErrorComplete(NotConfirmedException.class);
+            String seen = cluster.await(written, LIMIT);
+            assertThat(seen).isIn(value, null);
+            checked += seen == null ? 0 : 1;
+        }
+
+        assertThat(checked).isGreaterThan(10);
+    }
+
     @Test
     void aMinorityFailsBeforeAndAfterItNoticesThePartition() {
-        start(SimulatedCluster.builder().members(3).expectedMembers(3));
+        start(3);
         cluster.partition(Set.of(0, 1), Set.of(2));
         put(0, "new");
 
@@ -187,7 +231,7 @@ class GetLatestTest {
         cluster.advance(LIMIT);
         assertThatThrownBy(() -> read(2))
                 .isInstanceOf(NotConfirmedException.class)
-                .hasMessageContaining("expected-members: 3");
+                .hasMessageContainingAll("Absent voters: ", "node-0", "node-1");
         assertThat(read(1)).isEqualTo("new");
     }
 }

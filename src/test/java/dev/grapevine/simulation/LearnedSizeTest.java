@@ -47,7 +47,7 @@ class LearnedSizeTest {
             assertThat(at.confirms(2)).isFalse();
             assertThat(reported).containsExactly(true, false);
             assertThatThrownBy(() -> at.await(at.config(2).majorityOnly().put("key", "value")))
-                    .hasMessageContaining("only 2 members, at most half of those that ran");
+                    .hasMessageContainingAll("without a majority", "Absent voters: ", "node-0", "node-1");
 
             at.cluster.heal();
             at.pass(DETECTED);

@@ -2,6 +2,9 @@ package dev.grapevine.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.runtime.store.LeasedReader.Rule;
+import dev.grapevine.runtime.store.LeasedReader.Options;
+import reactor.util.context.Context;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.Replicas;
@@ -57,6 +60,12 @@ class ReadYourWritesTest {
     }
 
     @Test
+    void aPutAndARemovalTakeOneRoundTripEach() {
+        assertThat(millis(writer().put("k", "v"))).isEqualTo(ROUND_TRIP_MILLIS);
+        assertThat(millis(writer().remove("k"))).isEqualTo(ROUND_TRIP_MILLIS);
+    }
+
+    @Test
     void putAllWaitsOnce() {
         assertThat(millis(writer().putAll(Flux.range(0, 5000).map(i -> Map.entry("k" + i, "v")))))
                 .isBetween(ROUND_TRIP_MILLIS, 2 * ROUND_TRIP_MILLIS);
@@ -77,15 +86,16 @@ class ReadYourWritesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 6, 30})
-    void theOnlyPeerIsWaitedForSoonAfterItsPause(int seconds) {
+    void aLenientWriteWaitsForTheOnlyPeerSoonAfterItsPause(int seconds) {
         cluster = start(SimulatedCluster.builder(), 2);
         Duration resumed = cluster.time().plusSeconds(seconds);
         cluster.stall(1, Duration.ofSeconds(seconds));
+        Context lenient = Context.of(Options.class, new Options(Rule.LENIENT, true));
         List<Long> slow = new ArrayList<>();
 
         while (cluster.time().compareTo(resumed.plusSeconds(2)) < 0) {
             Duration start = cluster.time();
-            long millis = millis(writer().put("k", start.toString()));
+            long millis = millis(writer().put("k", start.toString()).contextWrite(lenient));
             if (start.compareTo(resumed.plusMillis(300)) >= 0) {
                 assertThat(map(1).get("k")).isEqualTo(start.toString());
             }
@@ -117,7 +127,7 @@ class ReadYourWritesTest {
     }
 
     @Test
-    void aStopDuringTheWaitDoesNotFailTheWrite() {
+    void aWriteThatNoPeerConfirmsBeforeAStopFails() {
         cluster.stall(1, LIMIT);
         cluster.stall(2, LIMIT);
         CompletableFuture<Void> write = writer().put("k", "v").toFuture();
@@ -125,7 +135,16 @@ class ReadYourWritesTest {
 
         cluster.await(cluster.node(0).stop(), Duration.ofMinutes(2));
 
-        assertThat(write).isCompleted();
+        assertThat(write).isCompletedExceptionally();
+    }
+
+    @Test
+    void aWriteOnTheFirstMemberWaitsUntilItIsReady() {
+        cluster = SimulatedCluster.builder().members(1).seedMembers(1).start();
+        cluster.advance(Duration.ofMillis(100));
+
+        assertThat(millis(writer().put("k", "v"))).isBetween(4_000L, 6_000L);
+        assertThat(cluster.node(0).initialSync().isReady()).isTrue();
     }
 
     /** Writes for some time, and returns the durations of the calls that took much longer than a round trip. */
@@ -172,6 +191,7 @@ class ReadYourWritesTest {
         SimulatedCluster cluster = builder.members(members)
                 .latency(Duration.ofMillis(ROUND_TRIP_MILLIS / 2), Duration.ZERO)
                 .start();
+        cluster.node(0).map("m", Codecs.utf8()).withReadYourWrites();
         cluster.awaitMembership(LIMIT);
         cluster.advance(Duration.ofSeconds(5));
         return cluster;

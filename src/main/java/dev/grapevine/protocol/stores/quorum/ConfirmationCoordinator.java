@@ -160,6 +160,7 @@ public final class ConfirmationCoordinator {
         String twin = isOfMap ? stores.twin(wanted.store()) : null;
         PendingCall call = new PendingCall(wanted, twin, now.nanos(), lastQuery, key);
         call.includeTwinIf(stores::isWritten);
+        call.useCensus(tracker.censusHash(), lastQuery);
         if (key != null) {
             call.write = write;
             unwritten
