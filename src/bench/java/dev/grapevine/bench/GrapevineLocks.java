@@ -12,7 +12,7 @@ final class GrapevineLocks implements Locks {
 
     GrapevineLocks(Placement placement) {
         Grapevine node = GrapevineRequests.join(
-                GrapevineRequests.builder(placement).expectedMembers(placement.members()), placement);
+                GrapevineRequests.builder(placement), placement);
         node.ready().block(Fanout.PATIENCE);
         String rule = Arguments.passed("rule", "majority");
         leases = node.leases(
