@@ -154,12 +154,6 @@ class ConfirmedWritesTest {
     void whatNobodyCanTellIsRefused() {
         SimulatedCluster unknown = SimulatedCluster.builder().members(2).start();
         unknown.awaitMembership(Duration.ofSeconds(10));
-        assertThat(End.of(unknown, map(unknown, 0).put("a", "1", Replicas.majority(), LIMIT))
-                        .how
-                        .get())
-                .isInstanceOfSatisfying(IllegalStateException.class, error -> assertThat(error)
-                        .hasMessageContaining("expectedMembers"));
-        assertThat(map(unknown, 0).get("a")).as("nothing was written").isNull();
         assertThat(End.of(unknown, map(unknown, 0).put("a", "1", Replicas.to(1), Duration.ZERO))
                         .how
                         .get())

@@ -3,6 +3,7 @@ package dev.grapevine.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.stream.IntStream;
 import dev.grapevine.LogLines;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.lease.LeaseUnavailableException;
@@ -59,6 +60,17 @@ class DefaultMajorityTest {
         });
 
         assertThat(warnings).isNotEmpty().noneMatch(line -> line.contains("no majority"));
+    }
+
+    @Test
+    void theYoungerHalfOfAnIdleClusterSurvivesAKill() {
+        NumberedCluster at = NumberedCluster.fixed(10, 10);
+        at.pass(30);
+        int youngest = at.byAge(9);
+
+        IntStream.range(0, 5).forEach(killed -> at.cluster.crash(at.byAge(0)));
+
+        assertThat(at.timeToCount(youngest)).isLessThan(Duration.ofSeconds(1));
     }
 
     @ParameterizedTest

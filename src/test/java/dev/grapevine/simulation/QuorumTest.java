@@ -71,11 +71,15 @@ class QuorumTest {
     }
 
     @Test
-    void withoutAnExpectedSizeNobodyKnows() {
-        SimulatedCluster cluster = SimulatedCluster.builder().members(2).start();
+    void withoutAnExpectedSizeOnlyTheLargerSideReportsAMajority() {
+        SimulatedCluster cluster = SimulatedCluster.builder().members(3).start();
         cluster.awaitMembership(Duration.ofSeconds(10));
-        assertThatThrownBy(() -> cluster.node(0).currentQuorum()).hasMessageContaining("expectedMembers");
-        assertThatThrownBy(() -> cluster.node(0).quorum()).hasMessageContaining("expectedMembers");
-        assertThatThrownBy(() -> map(cluster, 0).majorityOnly()).hasMessageContaining("expectedMembers");
+        assertThat(cluster.node(0).currentQuorum().isMajority()).isTrue();
+
+        cluster.partition(Set.of(0), Set.of(1, 2));
+        cluster.advance(Duration.ofSeconds(30));
+
+        assertThat(cluster.node(0).currentQuorum().isMajority()).isFalse();
+        assertThat(cluster.node(1).currentQuorum().isMajority()).isTrue();
     }
 }

@@ -80,6 +80,12 @@ public final class ExitDetector {
         }
     }
 
+    /** Returns whether a peer has to be asked for a frame by the next tick, or its end could go unnoticed. */
+    boolean isQuiet(Origin peer, Time now) {
+        Run run = find(peer);
+        return run != null && now.nanos() - run.heardAt > FRESH_NANOS * 2 / 5;
+    }
+
     void linkDown(Origin peer, LinkLoss cause) {
         Run run = find(peer);
         if (run != null && run.evidence == Evidence.HEARD && cause == LinkLoss.LOST) {
