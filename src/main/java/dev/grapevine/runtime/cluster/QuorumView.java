@@ -22,6 +22,7 @@ public final class QuorumView {
             + " retireAbsentMembers(), use the console or the actuator endpoint grapevinevoters, or restart one member"
             + " with grapevine.retire-absent-members=true";
 
+    private static final String NOT_JOINED = "This member has not joined yet";
     private static final int MAX_NAMED = 8;
 
     private final int expected;
@@ -39,7 +40,7 @@ public final class QuorumView {
         this.expected = Math.max(1, expected);
         this.wallMillis = wallMillis;
         this.state = new LatestValue<>(
-                new Quorum(0, this.expected, false, now(), List.of(), "This member has not joined yet"));
+                new Quorum(0, this.expected, false, now(), List.of(), NOT_JOINED));
     }
 
     private Instant now() {
@@ -106,7 +107,9 @@ public final class QuorumView {
         Voting voting = absence().voting();
         String obstacle = voting == null || voting.obstacle() == null ? "" : voting.obstacle() + ". ";
         String advice;
-        if (expected > 1 && members < VoterSet.majorityOf(expected)) {
+        if (members == 0 && state.get().advice().equals(NOT_JOINED)) {
+            advice = NOT_JOINED;
+        } else if (expected > 1 && members < VoterSet.majorityOf(expected)) {
             advice = names + "Too few members are present (" + members + ") for a majority of expectedMembers"
                     + " (grapevine.expected-members: " + expected + "). Start more, or restore the network";
         } else if (!absent.isEmpty()) {

@@ -2,6 +2,7 @@ package dev.grapevine.runtime.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import dev.grapevine.Await;
 import dev.grapevine.membership.Address;
 import java.io.BufferedReader;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 @NullMarked
+@Tag("real-time")
 class LocalSeedRegistryTest {
 
     private static final Address A = new Address("127.0.0.1", 1);

@@ -108,8 +108,9 @@ public final class QuorumCore {
     }
 
     /** Records the join, and for how long the members of a running cluster may take to dial this one. */
-    public void join(long dialWaitNanos, Time now) {
+    public void join(long dialWaitNanos, Time now, Effects out) {
         founding.join(dialWaitNanos, now);
+        reportAbsence(out);
     }
 
     /** Starts to keep track of the voters. A member that has left takes no slot, and counts the members that it has seen. */
