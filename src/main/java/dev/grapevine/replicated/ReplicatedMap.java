@@ -298,7 +298,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * Returns a view of this map whose writes complete when the other healthy members have applied them, so that a
      * client reads its own write on any of them. This adds a round trip to each call, however many keys it writes.
      *
-     * <p>A write also needs a {@linkplain Replicas#majority majority}. It waits until the node is ready, and fails with
+     * <p>A write also needs a {@linkplain Replicas#majority majority}. It waits up to 3 minutes until the node is ready, and fails with
      * {@link NotConfirmedException} if no majority has it 2 s later. It may then still take effect.
      *
      * <p>The wait for the other members ends after about 250 ms. A member that has let it run out is not waited for

@@ -33,6 +33,9 @@ final class MapLeases {
     /** Link health notices a frozen peer only after a second or more, and never notices one whose disk hangs. */
     private static final Duration SKIP = Duration.ofSeconds(3);
 
+    /** Longer than an initial sync takes by default. A refused member never becomes ready, and must not collect calls. */
+    private static final long READY_WAIT_NANOS = Duration.ofMinutes(3).toNanos();
+
     /**
      * A call's progress toward its majority.
      *
@@ -121,7 +124,7 @@ final class MapLeases {
         Verdict verdict;
         if (!needsMajority(call) || !cluster.hasReached(Phase.JOINED)) {
             verdict = Verdict.DONE;
-        } else if (!tracker.isReady() && !tracker.hasLeft()) {
+        } else if (!tracker.isReady() && !tracker.hasLeft() && now.nanos() - call.startedAt < READY_WAIT_NANOS) {
             call.limitFrom = now.nanos();
             return null;
         } else if (tracker.isReady() && votes.areEnough()) {
@@ -130,7 +133,7 @@ final class MapLeases {
             verdict = Verdict.TOO_MANY_LINKS;
         } else {
             boolean isLate = tracker.isMinority() || now.nanos() - call.limitFrom >= call.wanted.limit();
-            verdict = isLate ? Verdict.LATE : null;
+            verdict = !isLate ? null : tracker.isReady() ? Verdict.LATE : Verdict.RECOVERING;
         }
         return verdict == null
                 ? null
