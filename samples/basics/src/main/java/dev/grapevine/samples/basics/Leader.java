@@ -2,7 +2,6 @@ package dev.grapevine.samples.basics;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.lease.Lease;
-import dev.grapevine.replicated.Replicas;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -37,7 +36,7 @@ public final class Leader {
     }
 
     private static Flux<Term> compete(Grapevine node) {
-        return node.leases(Replicas.majority()).lead("importer", lease -> work(node, lease));
+        return node.leases().lead("importer", lease -> work(node, lease));
     }
 
     /** Stands in for work that only one member may do. The member leads until this ends or the lease is lost. */
@@ -45,13 +44,12 @@ public final class Leader {
         return Mono.just(new Term(node, lease.token())).concatWith(Mono.never());
     }
 
-    /** Starts a node on a free port. The first one is not ready yet, because it expects others. */
+    /** Starts a node on a free port. */
     private static Grapevine start(String name, String... seeds) {
         Grapevine node = Grapevine.builder("basics")
                 .name(name)
                 .bind("127.0.0.1:0")
                 .seeds(seeds)
-                .expectedMembers(3)
                 .build();
         node.start().block();
         return node;

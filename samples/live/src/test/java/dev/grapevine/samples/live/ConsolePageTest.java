@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -85,7 +87,7 @@ class ConsolePageTest {
         confirm();
         awaitText("stores", "1,200");
         awaitText("stores", "Agrees with live-");
-        awaitText("members", "3 answering, 3 expected");
+        awaitText("members", "3 answering");
         await("three reports", () -> text("members").split("Ready", -1).length == 4);
 
         assertThat(text("members")).contains("2.4.1", "this instance").containsPattern("\\d ms");
@@ -289,19 +291,55 @@ class ConsolePageTest {
 
     @Test
     @Order(12)
-    void killedInstancesCostTheMajorityAndThenTheDataIsStale() throws Exception {
+    void killedInstancesCostTheMajorityUntilTheyAreRetiredAndThenTheDataIsStale() throws Exception {
         cluster.kill(1);
+        cluster.kill(2);
         awaitText("problems", "live-2 was declared dead");
-        awaitText("problems", "Only 2 of the 3 expected instances");
+        awaitText("problems", "There has been no majority");
+        await("both names", () -> text("problems").matches("(?s).*Absent voters: live-[23], live-[23]\\..*"));
+        assertThat(text("problems")).contains("The wait ends when they return");
         assertThat(browser.findElement(By.id("stale")).isDisplayed()).isFalse();
         shoot("console-killed", "light", 1180);
 
-        cluster.kill(2);
-        awaitText("problems", "There has been no majority");
+        retireAbsentMembers();
+        awaitText("result", "Retired 2 members");
+        awaitNoText("problems", "There has been no majority");
 
         cluster.kill(0);
         awaitText("stale", "This data is stale");
         assertThat(text("members")).contains("live-1");
+    }
+
+    @Test
+    @Order(13)
+    void aNewInstanceBesideASilentSeedNamesItAndFoundsAVoterSetOnRequest(@TempDir Path data) throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+            LiveInstance.Ports ports = cluster.instance(0).ports();
+            List<Integer> seeds = List.of(ports.gossip(), silent.getLocalPort());
+            LiveInstance alone = LiveInstance.start(
+                    "live-1", ports, seeds, data, System.out::println, "--grapevine.maps.ready-grace-period=0s");
+            try {
+                await("the start", () -> cluster.answers(0));
+                browser.get(alone.url() + "actuator/grapevineconsole");
+                awaitText("problems", "These seeds do not answer: 127.0.0.1:" + silent.getLocalPort());
+                shoot("console-unfounded", "dark", 390);
+
+                retireAbsentMembers();
+                awaitText("result", "No voter was absent");
+                awaitText("locks", "demo live-1");
+                awaitNoText("problems", "There has been no majority");
+            } finally {
+                alone.stop();
+                alone.awaitEnd(15);
+            }
+        }
+    }
+
+    private static void retireAbsentMembers() {
+        By button = By.cssSelector("[data-key=retire-members]");
+        await("the remedy", () -> !browser.findElements(button).isEmpty());
+        browser.findElement(button).sendKeys(Keys.ENTER);
+        confirm();
     }
 
     private static void send(int instance, String method, String path, String json)
