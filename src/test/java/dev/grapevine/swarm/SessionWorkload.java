@@ -77,7 +77,7 @@ final class SessionWorkload extends ReadLeaseWorkload {
                 new SimulatedRepository(
                         instance.node,
                         instance.scheduler,
-                        minMembers(),
+                        true,
                         (session, event) -> onEvent(instance, session, event)));
     }
 

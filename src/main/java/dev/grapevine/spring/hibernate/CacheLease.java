@@ -81,6 +81,7 @@ final class CacheLease {
         // One renewal exchanges the roles, so that a member's departure causes no needless bypass on an idle instance.
         Mono<Void> introduction = Mono.defer(node::ready).doOnSuccess(ready -> renew());
         return managed.step(any -> {
+            node.currentQuorum(); // the voters must be tracked before a partition
             followMembers();
             return tracker.service
                     .serve(request -> Mono.justOrEmpty(answer(request.sender(), request.value())))
@@ -209,8 +210,8 @@ final class CacheLease {
                 || node.currentHealth().isolated()) {
             return "it reaches no other member";
         }
-        boolean hasMajority = managed.quorum().map(Quorum::isMajority).orElse(true);
-        return hasMajority ? null : "it lacks a majority of grapevine.expected-members";
+        Quorum quorum = node.currentQuorum();
+        return quorum.isMajority() ? null : "it lacks a majority. " + quorum.advice();
     }
 
     /** Emits the length of the peer's grant, or 0, when its evictions have been applied. */

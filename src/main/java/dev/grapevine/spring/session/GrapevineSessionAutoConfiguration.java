@@ -83,9 +83,7 @@ class GrapevineSessionAutoConfiguration {
                         () -> new AttributeSerializer(properties.allowedClasses(), packages, context.getClassLoader())),
                 indexes.getIfUnique(() -> session -> Map.of()),
                 properties.maxSize() != null ? properties.maxSize().toBytes() : stateBudget(cluster) / 3,
-                Objects.requireNonNullElse(properties.requireMajority(), !NetworkCheck.isLocal(cluster))
-                        ? majority(node)
-                        : 1,
+                properties.requireMajority(),
                 () -> clock.now(TimeUnit.MILLISECONDS),
                 clock);
     }
@@ -93,12 +91,6 @@ class GrapevineSessionAutoConfiguration {
     private static long stateBudget(GrapevineProperties cluster) {
         DataSize budget = cluster.state().budget();
         return budget == null ? Runtime.getRuntime().maxMemory() / 4 * 3 : budget.toBytes();
-    }
-
-    private static int majority(ManagedNode node) {
-        return node.quorum()
-                .map(quorum -> quorum.expected() < 3 ? 1 : quorum.expected() / 2 + 1)
-                .orElse(1);
     }
 
     @Bean

@@ -15,15 +15,15 @@ import org.springframework.util.unit.DataSize;
  *     state budget.
  * @param allowedClasses Classes that sessions may hold besides the application's and common values, as patterns of
  *     jdk.serialFilter. A single * allows every class.
- * @param requireMajority Whether an instance answers 503 unless it reaches a majority of the expected members, if those
- *     are three or more. Defaults to true, except with the local seed.
+ * @param requireMajority Whether an instance answers 503 unless it reaches a majority of the voters, if those are
+ *     three or more and it did not see the absent ones end.
  */
 @ConfigurationProperties("grapevine.sessions")
 record GrapevineSessionProperties(
         @DefaultValue("false") boolean enabled,
         @Nullable DataSize maxSize,
         @DefaultValue List<String> allowedClasses,
-        @Nullable Boolean requireMajority) {
+        @DefaultValue("true") Boolean requireMajority) {
 
     GrapevineSessionProperties {
         if (maxSize != null && maxSize.toKilobytes() < 64) {

@@ -33,7 +33,7 @@ final class NetworkCheck {
     }
 
     /** Returns whether the cluster is confined to a developer's machine. */
-    static boolean isLocal(GrapevineProperties properties) {
+    private static boolean isLocal(GrapevineProperties properties) {
         return PropertyText.list(properties.seeds()).contains(GrapevineBuilder.LOCAL_SEED);
     }
 }

@@ -3,6 +3,7 @@ package dev.grapevine.spring.session;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.membership.Quorum;
 import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.replicated.Conflicts;
 import dev.grapevine.replicated.MapChange;
@@ -14,6 +15,7 @@ import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.StateFullException;
 import dev.grapevine.replicated.UnreadableEntryException;
 import dev.grapevine.runtime.store.LeasedReader;
+import dev.grapevine.runtime.store.LeasedReader.Rule;
 import dev.grapevine.runtime.store.WatchBarrier;
 import dev.grapevine.spring.session.ClusterSession.Baseline;
 import dev.grapevine.spring.session.SessionEvents.Event;
@@ -51,8 +53,9 @@ import reactor.util.context.Context;
  * <p><b>Invariants.</b>
  *
  * <ul>
- *   <li>A request sees every save that completed before it, on any member, within the limits that {@code ReadLease}
- *       states for partitions. Access times are the exception: their writes do not wait for other members.
+ *   <li>A request sees every save that completed before it, on any member. Across a partition, that holds only
+ *       where {@link Rule#LENIENT} needs a majority. A save without one fails with 503, and may still take effect.
+ *       Access times are the exception: their writes do not wait for other members.
  *   <li>A session is reported as absent only after this member has caught up with its peers, because Spring then
  *       discards the cookie. If the member cannot catch up, the request fails with 503.
  *   <li>A save never revives a session that has ended since it was loaded. A logout or deletion wins every merge with
@@ -93,7 +96,7 @@ final class SessionStore implements HealthDetails, SessionWatcher {
     private final ReplicatedMap<String, SessionFamily> local;
     private final ReplicatedMap<String, SessionFamily> visible;
     private final Grapevine node;
-    private final int minMembers;
+    private final Rule rule;
     private final SessionIndex index = new SessionIndex();
     private final KeyWatchers watchers;
     private final SessionEvents events;
@@ -106,7 +109,7 @@ final class SessionStore implements HealthDetails, SessionWatcher {
 
     /**
      * @param indexes may name a session's principal, in place of Spring Session's default
-     * @param minMembers how many members must be reachable to read a session
+     * @param requiresMajority false to let each side of a partition continue
      * @param clock supplies the wall time in milliseconds
      */
     SessionStore(
@@ -114,7 +117,7 @@ final class SessionStore implements HealthDetails, SessionWatcher {
             Codec<Object> attributes,
             IndexResolver<Session> indexes,
             long maxBytes,
-            int minMembers,
+            boolean requiresMajority,
             LongSupplier clock,
             Scheduler timer) {
         MapOptions<SessionFamily> options = MapOptions.<SessionFamily>defaults()
@@ -124,7 +127,7 @@ final class SessionStore implements HealthDetails, SessionWatcher {
         this.visible = local.withReadYourWrites();
         this.watchers = new KeyWatchers(local::get);
         this.node = node;
-        this.minMembers = minMembers;
+        this.rule = requiresMajority ? Rule.LENIENT : Rule.NO_MAJORITY;
         this.events = new SessionEvents(clock);
         this.context = new ClusterSession.Context(
                 attributes, indexes, Collections.synchronizedMap(new WeakHashMap<>()), events, clock);
@@ -221,14 +224,17 @@ final class SessionStore implements HealthDetails, SessionWatcher {
             return Mono.error(new IllegalStateException("This instance has not completed its initial sync"));
         }
         return local.getLatest(key)
-                .contextWrite(Context.of(
-                        LeasedReader.Options.class, new LeasedReader.Options(LeasedReader.Rule.LENIENT, usesLease)))
+                .contextWrite(options(usesLease))
                 // A cluster that is too large for links between all members has no leases.
                 .onErrorResume(
                         error -> error instanceof NotConfirmedException
                                 && node.members().size() - 1 > node.maxLinks(),
-                        error -> local.caughtUp(Replicas.to(Math.max(2, minMembers)), Duration.ofSeconds(2))
+                        error -> local.caughtUp(Replicas.to(2), Duration.ofSeconds(2))
                                 .then(Mono.fromSupplier(() -> local.get(key))));
+    }
+
+    private Context options(boolean usesLease) {
+        return Context.of(LeasedReader.Options.class, new LeasedReader.Options(rule, usesLease));
     }
 
     /** Also fetches the access times, whose writes do not wait for other members. */
@@ -422,6 +428,7 @@ final class SessionStore implements HealthDetails, SessionWatcher {
                             return next;
                         },
                         family -> Duration.ofMillis(Math.max(1, family.expiry() - clock.getAsLong())))
+                .contextWrite(options(true))
                 .onErrorComplete(NoWriteException.class)
                 .doOnNext(family -> refresh(key));
     }
@@ -437,12 +444,19 @@ final class SessionStore implements HealthDetails, SessionWatcher {
     /** Names the cause without the error's message, which may quote a key. */
     @Override
     public Map<String, Object> healthDetails() {
-        if (minMembers > 1 && node.members().size() < minMembers) {
+        if (rule == Rule.LENIENT
+                && node.trackedQuorum().filter(this::isRefusedFor).isPresent()) {
             return Map.of("sessions", "no-majority");
         } else if (events.isRecent(Event.FULL)) {
             return Map.of("sessions", "full");
         }
         return events.isRecent(Event.UNAVAILABLE) ? Map.of("sessions", "unavailable") : Map.of();
+    }
+
+    /** Without a floor, the survivors of ended voters continue, and only a failed request tells the two cases apart. */
+    private boolean isRefusedFor(Quorum quorum) {
+        int voters = node.members().size() + quorum.absent().size();
+        return !quorum.isMajority() && (quorum.expected() >= 3 || (voters >= 3 && events.isRecent(Event.UNAVAILABLE)));
     }
 
     SessionEvents events() {

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /** When a member may use its cache, in virtual time. */
@@ -153,7 +155,7 @@ class CacheLeaseTest {
 
     @Test
     void aMinorityBypassesTheCacheUntilThePartitionHeals() {
-        start(SimulatedCluster.builder().members(5).expectedMembers(5));
+        start(SimulatedCluster.builder().members(5));
         for (int member = 0; member < 5; member++) {
             open(member, "products");
         }
@@ -169,7 +171,32 @@ class CacheLeaseTest {
     }
 
     @Test
-    void anIsolatedMemberBypassesTheCacheWithoutExpectedMembers() {
+    void aMinorityReadsTheDatabaseAndStillCommits() {
+        start(SimulatedCluster.builder().members(5));
+        List<SimulatedCache> caches = IntStream.range(0, 5)
+                .mapToObj(member -> new SimulatedCache(cluster.node(member), cluster.scheduler(member), Duration.ZERO))
+                .toList();
+        SimulatedCache cache = caches.get(0);
+        Runnable load = () -> cache.load(1, "old").run();
+        cluster.advance(ofSeconds(2));
+        load.run(); // renews the lease
+        cluster.advance(ofMillis(50));
+        load.run();
+        assertThat(cache.get(1)).isEqualTo("old");
+
+        cluster.partition(Set.of(0, 1), Set.of(2, 3, 4));
+        cluster.advance(ofSeconds(60));
+        load.run();
+        cluster.advance(ofMillis(50));
+        load.run();
+
+        assertThat(cache.get(1)).isNull();
+        assertThat(cluster.await(cache.commit(1, Mono.just("committed")).cast(String.class), ofSeconds(1)))
+                .isEqualTo("committed");
+    }
+
+    @Test
+    void anIsolatedMemberBypassesTheCache() {
         startThree(SimulatedCluster.builder());
         cluster.partition(Set.of(0), Set.of(1, 2));
 

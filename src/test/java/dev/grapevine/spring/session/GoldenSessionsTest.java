@@ -32,7 +32,7 @@ class GoldenSessionsTest {
                     .seed(2)
                     .clockSkew(Duration.ZERO)
                     .storage(SyncPolicy.ALWAYS),
-            1,
+            true,
             1 << 26);
 
     @Test

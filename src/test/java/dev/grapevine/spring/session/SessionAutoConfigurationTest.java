@@ -103,7 +103,7 @@ class SessionAutoConfigurationTest {
     }
 
     @Test
-    void oneInstanceOnADevelopersMachineNeedsNeitherTlsNorAMajority() {
+    void oneInstanceOnADevelopersMachineNeedsNeitherTlsNorProductionsInstances() {
         enabled.withPropertyValues(
                         "grapevine.cluster=" + LoopbackCluster.newName(),
                         "grapevine.bind=0.0.0.0:7946", // which this seed ignores

@@ -90,7 +90,7 @@ class SessionEventPublisherTest {
     }
 
     private static SessionStore store() {
-        return new SimulatedSessions(SimulatedCluster.builder().members(1), 1, LIMIT).store(0);
+        return new SimulatedSessions(SimulatedCluster.builder().members(1), true, LIMIT).store(0);
     }
 
     @ParameterizedTest

@@ -25,7 +25,7 @@ class SessionLimitTest {
     private static final int LIMIT = 100_000;
 
     private final SimulatedSessions sessions =
-            new SimulatedSessions(SimulatedCluster.builder().members(3).seed(1).stateBudget(BUDGET), 1, LIMIT);
+            new SimulatedSessions(SimulatedCluster.builder().members(3).seed(1).stateBudget(BUDGET), true, LIMIT);
     private final ReplicatedMap<String, String> other = sessions.cluster.node(0).map("other", Codecs.utf8());
 
     @Test

@@ -1,6 +1,7 @@
 package dev.grapevine.spring.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.simulation.Partition;
 import dev.grapevine.simulation.Seeds;
@@ -13,6 +14,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.session.Session;
 
 /** Races and costs that the swarm's {@code SessionWorkload} does not check. Odd seeds log out as WebFlux does. */
 @NullMarked
@@ -30,7 +32,7 @@ class SessionSimulationTest {
                         .seed(seed)
                         .expectedMembers(3)
                         .storage(SyncPolicy.EVERY_SECOND),
-                2,
+                true,
                 1 << 26);
     }
 
@@ -128,9 +130,59 @@ class SessionSimulationTest {
     }
 
     @Test
-    void withoutExpectedMembersALogoutWinsAfterAPartitionAndOutlastsTheOtherSidesWrites() {
+    void theSmallerSideOfThreeNeitherReadsNorSavesAndSaysWhy() {
         seeds(seed -> {
             SimulatedSessions sessions = SimulatedSessions.start(3, seed);
+            String id = sessions.login(0, "ann");
+            int alone = (int) Math.floorMod(seed, 3L);
+            int other = (alone + 1) % 3;
+            Session loaded = sessions.load(alone, id);
+            sessions.cluster.partition(Set.of(alone), Set.of(other, (alone + 2) % 3));
+
+            assertThatThrownBy(() -> sessions.save(alone, loaded, it -> it.setAttribute("cart", "apple")))
+                    .isInstanceOf(SessionUnavailableException.class);
+            sessions.cluster.advance(Duration.ofSeconds(40));
+            assertThat(sessions.users(id, alone, other)).containsExactly("503", "ann");
+            assertThatThrownBy(() -> sessions.logout(alone, id, false)).isInstanceOf(SessionUnavailableException.class);
+            assertThat(sessions.store(alone).healthDetails()).containsEntry("sessions", "no-majority");
+            assertThat(sessions.store(other).healthDetails()).isEmpty();
+        });
+    }
+
+    @Test
+    void eitherOfTwoServesSessionsWhileTheOtherIsSilent() {
+        seeds(seed -> {
+            SimulatedSessions sessions = SimulatedSessions.start(2, seed);
+            String id = sessions.login(0, "ann");
+            sessions.cluster.partition(Set.of(0), Set.of(1));
+            sessions.cluster.advance(Duration.ofSeconds(40));
+
+            for (int member = 0; member < 2; member++) {
+                sessions.request(member, id, session -> session.setAttribute("cart", "apple"));
+                assertThat(sessions.store(member).healthDetails()).isEmpty();
+            }
+        });
+    }
+
+    @Test
+    void theSurvivorOfTwoKilledMembersServesSessions() {
+        seeds(seed -> {
+            SimulatedSessions sessions = SimulatedSessions.start(3, seed);
+            String id = sessions.login(0, "ann");
+            sessions.cluster.advance(Duration.ofSeconds(5));
+            sessions.cluster.crash(0);
+            sessions.cluster.crash(1);
+            sessions.cluster.advance(Duration.ofSeconds(40));
+
+            sessions.request(2, id, session -> session.setAttribute("cart", "apple"));
+            assertThat(sessions.store(2).healthDetails()).isEmpty();
+        });
+    }
+
+    @Test
+    void withoutTheMajorityRuleALogoutWinsAfterAPartitionAndOutlastsTheOtherSidesWrites() {
+        seeds(seed -> {
+            SimulatedSessions sessions = SimulatedSessions.withoutMajority(3, seed);
             String id = sessions.request(
                     0, sessions.login(0, "ann"), it -> it.setMaxInactiveInterval(Duration.ofMinutes(1)));
             sessions.cluster.partition(Set.of(0, 1), Set.of(2));

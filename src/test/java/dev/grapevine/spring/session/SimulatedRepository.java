@@ -28,10 +28,10 @@ public final class SimulatedRepository {
 
     /** The listener gets the number of a session, and {@code CREATED}, {@code DELETED} or {@code EXPIRED}. */
     public SimulatedRepository(
-            Grapevine node, Scheduler scheduler, int minMembers, BiConsumer<Integer, String> listener) {
+            Grapevine node, Scheduler scheduler, boolean requiresMajority, BiConsumer<Integer, String> listener) {
         clock = () -> scheduler.now(TimeUnit.MILLISECONDS);
         AttributeSerializer codec = new AttributeSerializer(List.of(), List.of("dev.grapevine"), null);
-        store = new SessionStore(node, codec, session -> Map.of(), 1 << 26, minMembers, clock, scheduler);
+        store = new SessionStore(node, codec, session -> Map.of(), 1 << 26, requiresMajority, clock, scheduler);
         store.start(transition -> listener.accept(
                 Integer.valueOf(SessionIds.key(transition.session().id())),
                 transition.kind().name()));

@@ -36,7 +36,7 @@ final class SimulatedSessions {
     private final Map<Integer, SessionStore> stores = new HashMap<>();
     private final Map<Integer, List<Transition>> transitions = new HashMap<>();
 
-    SimulatedSessions(SimulatedClusterBuilder builder, int minMembers, long maxBytes) {
+    SimulatedSessions(SimulatedClusterBuilder builder, boolean requiresMajority, long maxBytes) {
         cluster = builder.start();
         cluster.onStart((member, node) -> {
             Scheduler clock = cluster.scheduler(member);
@@ -48,7 +48,7 @@ final class SimulatedSessions {
                             codec,
                             session -> Map.of(),
                             maxBytes,
-                            minMembers,
+                            requiresMajority,
                             () -> clock.now(TimeUnit.MILLISECONDS),
                             clock));
             transitions.put(member, new ArrayList<>());
@@ -61,7 +61,11 @@ final class SimulatedSessions {
     }
 
     static SimulatedSessions start(int members, long seed) {
-        return new SimulatedSessions(SimulatedCluster.builder().members(members).seed(seed), 1, 1 << 26);
+        return new SimulatedSessions(SimulatedCluster.builder().members(members).seed(seed), true, 1 << 26);
+    }
+
+    static SimulatedSessions withoutMajority(int members, long seed) {
+        return new SimulatedSessions(SimulatedCluster.builder().members(members).seed(seed), false, 1 << 26);
     }
 
     SessionStore store(int member) {
