@@ -27,6 +27,17 @@ groups:
           summary: '{{ $labels.instance }} sees no other member'
           remedy: Check its network and seeds. It serves stale state meanwhile, and rejoins by itself. See /actuator/grapevineconsole.
 
+      - alert: GrapevineNoMajority
+        # One alert for each absent voter, or one without a name if none is known.
+        expr: |
+          grapevine_voters_awaited and ignoring (voter) (grapevine_voters_majority == 0)
+            or ignoring (voter) (grapevine_voters_majority == 0)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} has no majority{{ with $labels.voter }} without {{ . }}{{ end }}, so its locks, scheduled tasks and exact reads wait or fail'
+          remedy: The wait ends when the absent voters return or are replaced, or when silent seeds answer. The details `absentVoters` and `advice` of /actuator/health name them. If they have stopped for good, retire them at /actuator/grapevineconsole, or restart one instance with `grapevine.retire-absent-members=true`.
+
       - alert: GrapevineMemberSuperseded
         expr: grapevine_join_state{state="superseded"} > 0
         for: 2m
@@ -279,7 +290,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} keeps answering 503 to requests with a session ({{ $labels.event }})'
-          remedy: Read the detail `sessions` of /actuator/health. Without a majority, start instances or restore the network. If full, raise `grapevine.sessions.max-size`.
+          remedy: Read the detail `sessions` of /actuator/health. Without a majority, follow the detail `advice`. If full, raise `grapevine.sessions.max-size`.
 
       - alert: GrapevineStorageFailed
         expr: grapevine_storage_failed > 0

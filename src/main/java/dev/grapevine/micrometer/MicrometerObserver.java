@@ -5,6 +5,7 @@ import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
+import dev.grapevine.membership.Quorum;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.observe.GrapevineObserver.DropReason;
 import dev.grapevine.protocol.frame.Lane;
@@ -71,6 +72,10 @@ import org.jspecify.annotations.Nullable;
  *   <tr><td>{@code grapevine.gossip.loss}</td><td>gauge, loss ratio</td><td></td></tr>
  *   <tr><td>{@code grapevine.gossip.decisions}</td><td>counter</td><td></td></tr>
  *   <tr><td>{@code grapevine.isolated}</td><td>gauge, 0 or 1</td><td></td></tr>
+ *   <tr><td>{@code grapevine.voters.majority}, {@code .absent}</td>
+ *     <td>gauges: 0 while a ready member lacks a majority that is in use, otherwise 1; dead voters that still count</td><td></td></tr>
+ *   <tr><td>{@code grapevine.voters.awaited}</td><td>gauge, 1 for each of up to 8 absent voters while there is no majority</td>
+ *     <td>{@code voter}</td></tr>
  *   <tr><td>{@code grapevine.flapping}</td><td>gauge, flapping members</td><td></td></tr>
  *   <tr><td>{@code grapevine.links.flapping}</td><td>gauge, 0 or 1</td><td></td></tr>
  *   <tr><td>{@code grapevine.maps.diverged}</td><td>gauge, maps that have diverged from a peer's</td><td></td></tr>
@@ -122,8 +127,8 @@ import org.jspecify.annotations.Nullable;
  *     {@link RejectReason}</td></tr>
  * </table>
  *
- * <p>Only {@code grapevine.links.unhealthy} identifies members. Every other tag value is registered at zero when a
- * registry is bound. The first topics, up to a limit, are tagged by name. Further topics are tagged {@code other},
+ * <p>Only {@code grapevine.links.unhealthy} and {@code grapevine.voters.awaited} identify members. Every other tag value
+ * is registered at zero when a registry is bound. The first topics, up to a limit, are tagged by name. Further topics are tagged {@code other},
  * as is a topic of that name. Services, queues, limiters and atomic maps each have the same limit.
  *
  * <p>As usual in Micrometer, a registry references this observer weakly; the node keeps it reachable. Nodes that share
@@ -158,6 +163,7 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     private final MapMeters maps = new MapMeters();
     private final ConvergenceMeters convergence = new ConvergenceMeters();
     private final LinkMeters linkHealth = new LinkMeters();
+    private final VoterMeters voters = new VoterMeters();
     private final TlsMeters tls;
     private final StorageMeters storage;
     private final List<Timer> roundTrips = new CopyOnWriteArrayList<>();
@@ -245,6 +251,7 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
                 .description("Open links to peers")
                 .register(registry);
         linkHealth.bindTo(registry, tags);
+        voters.bindTo(registry, tags);
         bindHealth(registry);
         gossip.bindTo(registry, tags);
         maps.bindTo(registry, tags);
@@ -332,6 +339,14 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     @Override
     public void joinChanged(JoinState state) {
         joinState = state;
+        if (state == JoinState.LEFT) {
+            voters.changed(null);
+        }
+    }
+
+    @Override
+    public void quorumChanged(Quorum quorum) {
+        voters.changed(joinState == JoinState.LEFT ? null : quorum);
     }
 
     @Override
@@ -342,6 +357,7 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     @Override
     public void initialSyncChanged(InitialSync sync) {
         maps.initialSyncChanged(sync);
+        voters.readinessChanged(sync.isReady());
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
+import dev.grapevine.membership.Quorum;
 import dev.grapevine.observe.GrapevineObserver.DropReason;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.JoinState;
@@ -70,6 +71,11 @@ final class CompositeObserver implements GrapevineObserver {
     @Override
     public void healthChanged(NodeHealth health) {
         each(observer -> observer.healthChanged(health));
+    }
+
+    @Override
+    public void quorumChanged(Quorum quorum) {
+        each(observer -> observer.quorumChanged(quorum));
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
+import dev.grapevine.membership.Quorum;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.ProtocolEvent;
@@ -61,6 +62,14 @@ public interface GrapevineObserver {
      * @param health the new health; assume {@link NodeHealth#GOOD} before the first call
      */
     default void healthChanged(NodeHealth health) {}
+
+    /**
+     * Called when the quorum changes, once a member uses majorities.
+     *
+     * @param quorum the new state
+     * @since 0.10.0
+     */
+    default void quorumChanged(Quorum quorum) {}
 
     /**
      * Called when the initial sync of replicated maps makes progress.

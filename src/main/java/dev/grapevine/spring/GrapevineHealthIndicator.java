@@ -3,6 +3,7 @@ package dev.grapevine.spring;
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.NodeHealth;
+import dev.grapevine.membership.Quorum;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.spring.support.FillingView;
@@ -34,6 +35,8 @@ import reactor.core.publisher.Mono;
  *   <li>{@code silentSeeds} and {@code remedy}, while the node waits for lookups or addresses that give no answer.
  *   <li>{@code filling}: the stage of the initial sync, the missing maps, and the entries received and expected.
  *   <li>The fields of {@link dev.grapevine.membership.NodeHealth}, which do not affect the status.
+ *   <li>{@code majority} and {@code absentVoters}, once a member uses majorities, and {@code advice} while there is
+ *       none. They do not affect the status either.
  *   <li>{@code failingTasks}, and {@code sessions} while requests with a session get 503.
  *   <li>{@code plainLinks} and {@code certificateDaysLeft}, with TLS.
  *   <li>{@code storage}: its location, sync policy and sizes, a current write failure, and the files that were damaged
@@ -111,10 +114,21 @@ public final class GrapevineHealthIndicator extends AbstractReactiveHealthIndica
         if (!health.diverged().isEmpty()) {
             builder.withDetail("diverged", health.diverged());
         }
+        grapevine.trackedQuorum().ifPresent(quorum -> describe(builder, quorum));
         features.forEach(feature -> builder.withDetails(feature.healthDetails()));
         if (join == JoinState.SUPERSEDED) {
             builder.down();
         }
         return builder.build();
+    }
+
+    private static void describe(Health.Builder builder, Quorum quorum) {
+        builder.withDetail("majority", quorum.isMajority());
+        if (!quorum.absent().isEmpty()) {
+            builder.withDetail("absentVoters", quorum.absent());
+        }
+        if (!quorum.isMajority()) {
+            builder.withDetail("advice", quorum.advice());
+        }
     }
 }

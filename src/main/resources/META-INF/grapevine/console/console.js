@@ -19,7 +19,7 @@ const ACTIONS = {
   'drop-store': ({name}) => [`Delete all entries of “${name}” on all instances? ${name === 'spring.sessions' ? 'This logs out every user.' : 'This cannot be undone.'}`,
     n => n ? 'The store is dropped.' : 'The store was empty.'],
   'retire-members': () => ['Stop counting the absent members toward a majority? First make sure that they have stopped. If they are only cut off, both sides could hold the same lock. Writes that only they hold will be missing.',
-    n => `Retired ${count(n, 'member')}.`]
+    n => n ? `Retired ${count(n, 'member')}.` : 'No voter was absent. Silent seeds are no longer awaited.']
 };
 
 /** The reader's place, which the URL's fragment keeps across a reload. */

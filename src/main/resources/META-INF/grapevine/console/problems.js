@@ -7,7 +7,7 @@ const critical = (key, text, remedy, ...buttons) => ({level: 'critical', key, te
 const warning = (key, text, remedy, ...buttons) => ({level: 'warning', key, text, remedy, buttons});
 
 const SESSIONS = {
-  'no-majority': ['too few instances are reachable for a majority', 'Start the missing instances, or restore the network.'],
+  'no-majority': ['too few instances are reachable for a majority', 'Start the missing instances, or restore the network. If they have stopped for good, retire them.'],
   full: ['the sessions have reached their size limit', 'Raise grapevine.sessions.max-size, or shorten the session timeout.'],
   unavailable: ['they could not be read or saved within the last minute', 'The log names the cause, such as a paused instance or a slow link.']
 };
@@ -82,10 +82,9 @@ export function problemsOf(status, outsiders, reads) {
 function* memberProblems(status, outside) {
   const {quorum, members, memberCount} = status;
   if (quorum && !quorum.isMajority) {
-    const isOutvoted = memberCount > quorum.expected / 2 && quorum.present === memberCount;
+    const canRetire = memberCount > quorum.expected / 2 && quorum.present === memberCount;
     yield critical('majority', `There has been no majority for ${age(status, quorum.since)}, so locks, scheduled tasks and confirmed writes cannot proceed.`,
-      isOutvoted ? 'Absent members still count. If they have stopped for good, retire them.' : 'Start the missing instances, or restore the network.',
-      isOutvoted && actionButton(status, 'Retire absent members', 'retire-members'));
+      `${quorum.advice}.`, canRetire && actionButton(status, 'Retire absent members', 'retire-members'));
   } else if (quorum && memberCount < quorum.expected) {
     yield warning('majority', `Only ${memberCount} of the ${quorum.expected} expected instances are present.`, 'They are still a majority. Unless a deploy is replacing one, start the missing instances or correct grapevine.expected-members.');
   }

@@ -65,7 +65,9 @@ export function members(status) {
   const isCut = memberCount > status.members.length;
   return [
     html('p', {class: 'summary'}, quorum && badge(quorum.isMajority ? 'good' : 'critical', quorum.isMajority ? 'Majority' : 'No majority'),
-      quorum ? `${quorum.present} answering, ${quorum.expected} expected${!quorum.isMajority && quorum.present > quorum.expected / 2 ? '. Absent members also count.' : ''}` : `${count(memberCount, 'member')}. No majority is defined, because grapevine.expected-members is not set.`,
+      quorum ? `${quorum.present} answering` : count(memberCount, 'member'),
+      quorum?.expected > 1 && `, ${quorum.expected} expected`,
+      quorum?.absent.length > 0 && `. Absent voters: ${list(quorum.absent)}`,
       isCut && ` (${status.members.length} of ${memberCount} listed)`),
     table(['Member', 'State', '#Uptime', 'Version', 'Link', '#Round trip'], status.members, member => {
       const {report, link} = member;

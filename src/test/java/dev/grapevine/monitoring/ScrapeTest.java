@@ -8,6 +8,7 @@ import dev.grapevine.membership.Address;
 import dev.grapevine.membership.LinkState;
 import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Quorum;
 import dev.grapevine.micrometer.MicrometerObserver;
 import dev.grapevine.spring.event.SharedEvent;
 import dev.grapevine.spring.handler.GrapevineScheduled;
@@ -19,6 +20,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.pkitesting.X509Bundle;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -78,21 +80,22 @@ class ScrapeTest {
                     .then(node.map("flags", Codecs.utf8()).put("beta", "on"))
                     .block(SOON);
             context.publishEvent(new PriceChanged("tea"));
-            scrape = Scrape.of(context.getBean(PrometheusMeterRegistry.class).scrape() + unhealthyLinks(node.self()));
+            scrape = Scrape.of(context.getBean(PrometheusMeterRegistry.class).scrape() + faults(node.self()));
         }
     }
 
-    /** The samples of the meter that exists only during a fault. */
-    private static String unhealthyLinks(Member self) {
+    /** The samples of the meters that exist only during a fault. */
+    private static String faults(Member self) {
         List<LinkStatus> links = Stream.of("a", "b", "c")
                 .map(name -> new Member(self.origin(), name, new Address(name, 7946), "", Map.of()))
                 .flatMap(peer -> Stream.of(LinkState.values()).map(state -> new LinkStatus(peer, state, null, 0)))
                 .toList();
         MicrometerObserver observer = new MicrometerObserver();
         observer.linksSampled(links);
+        observer.quorumChanged(new Quorum(1, 1, false, Instant.EPOCH, List.of("b", "c"), ""));
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         observer.bindTo(registry);
-        return registry.scrape("text/plain", Set.of("grapevine_links_unhealthy"));
+        return registry.scrape("text/plain", Set.of("grapevine_links_unhealthy", "grapevine_voters_awaited"));
     }
 
     private static ConfigurableApplicationContext run(Path storage) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import dev.grapevine.InitialSyncs;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
+import dev.grapevine.membership.Quorum;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.observe.GrapevineObserver.DropReason;
 import dev.grapevine.protocol.frame.Lane;
@@ -72,6 +73,7 @@ class CompositeObserverTest {
         observer.memberChanged(FakeGrapevine.member(1, "a"), MemberStatus.ALIVE);
         observer.joinChanged(JoinState.JOINED);
         observer.healthChanged(NodeHealth.GOOD);
+        observer.quorumChanged(new Quorum(1, 1, true, Instant.EPOCH, List.of(), ""));
         observer.initialSyncChanged(InitialSyncs.COMPLETE);
         observer.leftBehind(1);
         observer.compared(new Comparison(

@@ -57,6 +57,23 @@ tests:
           - {value: 1, labels: '{alertname="GrapevineStorageDamaged", instance="lasting"}'}
           - {value: 1, labels: '{alertname="GrapevineMembersFlapping", instance="links"}'}
 
+  - name: A missing majority names each absent voter, also fires without one, but not if it is brief
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_voters_majority{instance="outvoted"}', values: 0x10}
+      - {series: 'grapevine_voters_awaited{instance="outvoted", voter="b"}', values: 1x10}
+      - {series: 'grapevine_voters_awaited{instance="outvoted", voter="c"}', values: 1x10}
+      - {series: 'grapevine_voters_majority{instance="unfounded"}', values: 0x10}
+      - {series: 'grapevine_voters_majority{instance="brief"}', values: 0x1 1x8}
+      - {series: 'grapevine_voters_awaited{instance="brief", voter="b"}', values: 1x1 stale}
+    promql_expr_test:
+      - expr: group by (alertname, instance, voter) (max_over_time(ALERTS{alertstate="firing"}[1d]))
+        eval_time: 10m
+        exp_samples:
+          - {value: 1, labels: '{alertname="GrapevineNoMajority", instance="outvoted", voter="b"}'}
+          - {value: 1, labels: '{alertname="GrapevineNoMajority", instance="outvoted", voter="c"}'}
+          - {value: 1, labels: '{alertname="GrapevineNoMajority", instance="unfounded"}'}
+
   - name: A bad link names its peer, also if its state alternates, but not if it is brief or the fault is local
     interval: 1m
     input_series:

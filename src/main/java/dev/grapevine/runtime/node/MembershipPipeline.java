@@ -1,9 +1,11 @@
 package dev.grapevine.runtime.node;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.membership.Quorum;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.step.Effect;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 
 /** Applies the decisions of the failure detector to the membership view, the quorum, the log and the observer. */
@@ -13,6 +15,7 @@ final class MembershipPipeline {
     private final NodeViews views;
     private final NodeLog log;
     private final GrapevineObserver observer;
+    private @Nullable Quorum reportedQuorum;
 
     MembershipPipeline(Origin self, NodeViews views, NodeLog log, GrapevineObserver observer) {
         this.self = self;
@@ -25,7 +28,16 @@ final class MembershipPipeline {
     Flux<List<Effect.OfMembership>> membershipChanges(Flux<Step> steps) {
         return steps.mapNotNull(step -> step.effectsOf(Effect.OfMembership.class))
                 .doOnNext(this::updateView)
-                .doOnNext(changes -> changes.forEach(this::report));
+                .doOnNext(changes -> changes.forEach(this::report))
+                .doOnNext(changes -> reportQuorum());
+    }
+
+    private void reportQuorum() {
+        Quorum quorum = views.quorum().current();
+        if (views.quorum().absence().voting() != null && !quorum.equals(reportedQuorum)) {
+            reportedQuorum = quorum;
+            observer.quorumChanged(quorum);
+        }
     }
 
     /** Updates the view once per step, so that no reader sees half of a step. */
