@@ -1,7 +1,6 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.lease.Leases;
 import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.spring.support.ScheduledTasks;
 import org.springframework.beans.factory.ObjectProvider;
@@ -64,8 +63,8 @@ public class GrapevineEndpointAutoConfiguration {
     @ConditionalOnBean(Grapevine.class)
     @ConditionalOnProperty("management.endpoint.grapevinetasks.access")
     @ConditionalOnAvailableEndpoint
-    GrapevineTasksEndpoint grapevineTasksEndpoint(ObjectProvider<Leases> leases) {
-        return new GrapevineTasksEndpoint(leases::getObject);
+    GrapevineTasksEndpoint grapevineTasksEndpoint(Grapevine grapevine) {
+        return new GrapevineTasksEndpoint(grapevine);
     }
 
     @Bean

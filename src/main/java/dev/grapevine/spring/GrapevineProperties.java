@@ -49,7 +49,10 @@ import org.springframework.util.unit.DataSize;
  * @param topics Limits of topics.
  * @param maps Limits of replicated maps.
  * @param gossip Gossip tuning and bandwidth limits.
- * @param expectedMembers Intended cluster size, from which a majority is computed. Unknown by default.
+ * @param expectedMembers Floor for the number of voters, from which a majority is computed. None by default, and
+ *     ignored with the seed "local:".
+ * @param retireAbsentMembers Whether this instance continues without the absent voters if it lacks a majority when it
+ *     becomes ready. Set it for one start only, and only if they have stopped.
  * @param drainTimeout Maximum time that shutdown waits for running responders and workers, this instance's requests
  *     and send calls, topic subscribers, and work under leases, including scheduled runs. If unset, it follows grapevine.shutdown-timeout.
  * @param shutdownTimeout Deadline of Grapevine's part of a shutdown; at least 1s. If unset, it grows to hold a
@@ -81,6 +84,7 @@ public record GrapevineProperties(
         @DefaultValue Maps maps,
         @DefaultValue Gossip gossip,
         @Nullable Integer expectedMembers,
+        @DefaultValue("false") Boolean retireAbsentMembers,
         @Nullable Duration drainTimeout,
         @Nullable Duration shutdownTimeout,
         @DefaultValue("256") Integer maxPeers,
@@ -344,15 +348,15 @@ public record GrapevineProperties(
     /**
      * Settings of locks, leaders and scheduled tasks.
      *
-     * @param rule Which instances must confirm a lease: 'majority' or 'all'. By default a majority if the expected
-     *     members are set.
+     * @param rule Which instances must confirm a lease: 'majority', or 'all' to let each side of a partition
+     *     continue.
      * @param gracePeriod How long cancelled work keeps its lease, and how long a protected branch may outlast its work.
      *     By default 5s, or half the lease time if that is shorter.
      * @param releaseDelay How long every lease is kept after its work has ended, which covers cancelled branches
      *     without Lease.protect.
      */
     public record Leases(
-            @Nullable String rule,
+            @DefaultValue("majority") String rule,
             @Nullable Duration gracePeriod,
             @DefaultValue("0s") Duration releaseDelay) {}
 

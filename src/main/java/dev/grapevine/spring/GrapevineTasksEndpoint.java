@@ -1,10 +1,10 @@
 package dev.grapevine.spring;
 
+import dev.grapevine.Grapevine;
 import dev.grapevine.lease.LeaseException;
 import dev.grapevine.lease.LeaseHeldException;
-import dev.grapevine.lease.Leases;
+import dev.grapevine.replicated.Replicas;
 import dev.grapevine.spring.GrapevineEndpointWebExtension.RunView;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.OperationResponseBody;
@@ -26,17 +26,22 @@ final class GrapevineTasksEndpoint {
 
     record Start(@Nullable RunView run, @Nullable String error) implements OperationResponseBody {}
 
-    private final Supplier<Leases> leases;
+    private final Grapevine grapevine;
 
-    GrapevineTasksEndpoint(Supplier<Leases> leases) {
-        this.leases = leases;
+    GrapevineTasksEndpoint(Grapevine grapevine) {
+        this.grapevine = grapevine;
     }
 
     /** Answers when the run has started, because it may outlast any request. */
     @WriteOperation
     public WebEndpointResponse<Start> run(String name) {
         try {
-            RunView run = leases.get().runNow(name).map(RunView::of).blockFirst();
+            // The task runs under its own rule. Opening a majority would make the cluster track voters.
+            RunView run = grapevine
+                    .leases(Replicas.all())
+                    .runNow(name)
+                    .map(RunView::of)
+                    .blockFirst();
             return new WebEndpointResponse<>(new Start(run, null), 202);
         } catch (IllegalArgumentException unknown) {
             return refusal(unknown, 400);

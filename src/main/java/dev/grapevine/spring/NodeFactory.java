@@ -88,7 +88,7 @@ final class NodeFactory {
         });
         apply("name", emptyToNull(properties.name()), builder::name);
         apply("zone", properties.zone(), builder::zone);
-        apply("expected-members", properties.expectedMembers(), builder::expectedMembers);
+        builder.retireAbsentMembers(properties.retireAbsentMembers());
     }
 
     /** Passes a property to the builder if it is set, and reports a refusal under its name. */
@@ -117,6 +117,9 @@ final class NodeFactory {
         }
         for (String seed : databases) {
             PropertyValidator.valid(SEEDS, seed, () -> builder.seedRegistry(DatabaseSeeds.registry(seed, beans)));
+        }
+        if (!seeds.contains(GrapevineBuilder.LOCAL_SEED)) { // a developer does not run production's instances
+            apply("expected-members", properties.expectedMembers(), builder::expectedMembers);
         }
         AddressValidator.checkSeeds(hosts);
         PropertyValidator.valid(SEEDS, seeds.size() + " seeds", () -> builder.seeds(hosts));

@@ -4,9 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.lease.Leases;
 import dev.grapevine.spring.handler.GrapevineScheduled;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -20,6 +27,8 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.web.reactive.function.client.WebClient;
+import reactor.core.publisher.Mono;
+import reactor.test.StepVerifier;
 
 @Tag("ci")
 @Tag("real-time")
@@ -34,7 +43,7 @@ class OperatorEndpointsTest {
         final AtomicInteger starts = new AtomicInteger();
         final CountDownLatch end = new CountDownLatch(1);
 
-        @GrapevineScheduled(name = "export", fixedRate = "36500d", maxRepeats = "${repeats:0}")
+        @GrapevineScheduled(name = "export", fixedRate = "${rate:36500d}", maxRepeats = "${repeats:0}")
         void export() throws InterruptedException {
             starts.incrementAndGet();
             end.await();
@@ -53,8 +62,66 @@ class OperatorEndpointsTest {
 
     @Test
     void retiringAnswersWithTheNumberOfMembers() {
-        try (ConfigurableApplicationContext context = run(VOTERS + "unrestricted", "grapevine.expected-members=1")) {
+        try (ConfigurableApplicationContext context = run(VOTERS + "unrestricted")) {
             assertThat(send(client(context).delete().uri("/grapevinevoters"))).isEqualTo("200 {\"retired\":0}");
+        }
+    }
+
+    @Test
+    void retiringFoundsAVoterSetBesideASilentSeed() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+                ConfigurableApplicationContext context = runBeside(silent, VOTERS + "unrestricted")) {
+            Grapevine node = context.getBean(Grapevine.class);
+            node.ready().block(Await.PATIENCE);
+            Await.until("the advice", () -> node.currentQuorum().advice().contains(":" + silent.getLocalPort()));
+
+            assertThat(send(client(context).delete().uri("/grapevinevoters"))).isEqualTo("200 {\"retired\":0}");
+
+            assertLocks(context);
+        }
+    }
+
+    @Test
+    void aPropertyFoundsAVoterSetWithoutTheActuator() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+                ConfigurableApplicationContext context = runBeside(silent, "grapevine.retire-absent-members=true")) {
+            assertLocks(context);
+        }
+    }
+
+    private static ConfigurableApplicationContext runBeside(ServerSocket seed, String property) {
+        return run(
+                property, "grapevine.seeds=127.0.0.1:" + seed.getLocalPort(), "grapevine.maps.ready-grace-period=0s");
+    }
+
+    private static void assertLocks(ConfigurableApplicationContext context) {
+        StepVerifier.create(context.getBean(Leases.class).run("a", Await.PATIENCE, lease -> Mono.just("held")))
+                .expectNext("held")
+                .expectComplete()
+                .verify(Await.PATIENCE);
+    }
+
+    @Test
+    void monitoringDoesNotMakeTheClusterTrackVoters() {
+        try (ConfigurableApplicationContext context = run(
+                "rate=-",
+                TASKS + "unrestricted",
+                "management.endpoint.grapevineconsole.access=unrestricted",
+                "management.endpoint.health.show-details=always")) {
+            context.pause();
+            context.restart();
+            Grapevine node = context.getBean(Grapevine.class);
+            node.ready().block(Await.PATIENCE);
+            for (String path : List.of("/health", "/grapevine", "/grapevineconsole/status")) {
+                assertThat(send(client(context).get().uri(path))).startsWith("200");
+            }
+            context.getBean(MeterRegistry.class).forEachMeter(Meter::measure);
+            assertThat(start(context, "export")).startsWith("400");
+            node.map("flags", Codecs.utf8()).put("a", "b").block(Await.PATIENCE); // follows those on the event loop
+            assertThat(node.trackedQuorum()).isEmpty();
+
+            context.getBean(Leases.class);
+            Await.until("the voters", () -> node.trackedQuorum().isPresent());
         }
     }
 

@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.grapevine.Grapevine;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.lease.LeaseHeldException;
-import dev.grapevine.lease.Leases;
 import dev.grapevine.membership.Member;
 import dev.grapevine.queue.JobInfo;
 import dev.grapevine.queue.QueueAdmin;
+import dev.grapevine.replicated.Replicas;
 import java.security.Principal;
 import java.time.Instant;
 import java.util.Map;
@@ -73,7 +73,6 @@ final class ConsoleEndpoint {
     private final Grapevine node;
     private final StatusReader reader;
     private final ActionArbiter arbiter;
-    private final Supplier<Leases> leases;
     private final String path;
     private final boolean canAct;
     private final Predicate<SecurityContext> showsValues;
@@ -82,14 +81,12 @@ final class ConsoleEndpoint {
             Grapevine node,
             StatusReader reader,
             ActionArbiter arbiter,
-            Supplier<Leases> leases,
             String path,
             boolean canAct,
             Predicate<SecurityContext> showsValues) {
         this.node = node;
         this.reader = reader;
         this.arbiter = arbiter;
-        this.leases = leases;
         this.path = path;
         this.canAct = canAct;
         this.showsValues = showsValues;
@@ -188,7 +185,9 @@ final class ConsoleEndpoint {
             case "cancel-job" -> admin(name).cancel(required(id, "id"));
             case "retry-dead-jobs" -> admin(name).retryAll();
             case "drop-dead-jobs" -> admin(name).dropAll();
-            case "run-task" -> leases.get().runNow(required(name, "name")).hasElements();
+            // The task runs under its own rule. Opening a majority would make the cluster track voters.
+            case "run-task" ->
+                node.leases(Replicas.all()).runNow(required(name, "name")).hasElements();
             case "drop-store" -> node.dropStore(required(name, "name"));
             case "retire-members" -> node.retireAbsentMembers();
             default -> throw new IllegalArgumentException("There is no such action");

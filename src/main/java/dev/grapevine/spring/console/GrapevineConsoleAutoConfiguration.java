@@ -1,7 +1,6 @@
 package dev.grapevine.spring.console;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.lease.Leases;
 import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
@@ -106,7 +105,6 @@ class GrapevineConsoleAutoConfiguration {
             ManagedNode node,
             InstanceReporter reporter,
             ActionArbiter arbiter,
-            ObjectProvider<Leases> leases,
             EndpointAccessResolver access,
             ApplicationContext context) {
         Binder properties = Binder.get(context.getEnvironment());
@@ -117,7 +115,6 @@ class GrapevineConsoleAutoConfiguration {
                 reporter.node,
                 new StatusReader(node, reporter, SystemEnvironment.wallClock()),
                 arbiter,
-                leases::getObject,
                 path(context),
                 access.accessFor(EndpointId.of(ConsoleEndpoint.ID), Access.NONE) == Access.UNRESTRICTED,
                 user -> values.isShown(user, roles));

@@ -1,12 +1,10 @@
 package dev.grapevine.spring.handler;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.runtime.node.ShutdownTimeouts;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
-import dev.grapevine.spring.GrapevineConnectionDetails;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.GrapevineJsonAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
@@ -18,11 +16,9 @@ import dev.grapevine.spring.support.PropertyText;
 import dev.grapevine.spring.support.ScheduledTasks;
 import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -50,40 +46,21 @@ import reactor.core.publisher.Mono;
 @Import(ManagedNode.class)
 public class GrapevineHandlersAutoConfiguration {
 
-    /** Lazy, so that an application without leases neither opens nor logs them. Null for a mocked node. */
+    /** Lazy, because opening it makes the cluster keep track of its voters. Null for a mocked node. */
     @Bean
     @Lazy
     @ConditionalOnMissingBean
-    @Nullable Leases grapevineLeases(
-            ManagedNode node,
-            GrapevineProperties properties,
-            ObjectProvider<GrapevineConnectionDetails> connection,
-            ConfigurableApplicationContext context) {
+    @Nullable Leases grapevineLeases(ManagedNode node, GrapevineProperties properties) {
         if (node.isMock()) {
             return null;
         }
-        Grapevine grapevine = node.grapevine();
         GrapevineProperties.Leases settings = properties.leases();
         String rule = PropertyText.text(settings.rule()).toLowerCase(Locale.ROOT);
         if (!rule.matches("majority|all|")) {
             throw new InvalidConfigurationPropertyValueException(
                     "grapevine.leases.rule", rule, "It must be majority or all");
         }
-        List<String> seeds = PropertyText.list(
-                connection.getIfAvailable(() -> properties::seeds).getSeeds());
-        boolean isLocal = seeds.contains(GrapevineBuilder.LOCAL_SEED); // without production's instances
-        boolean isMajority = rule.isEmpty() ? !isLocal && node.quorum().isPresent() : rule.equals("majority");
-        Leases leases = grapevine.leases(isMajority ? Replicas.majority() : Replicas.all());
-        LoggerFactory.getLogger(GrapevineHandlersAutoConfiguration.class)
-                .info(
-                        isMajority
-                                ? "Leases and scheduled tasks need a majority of the instances, and pause without one"
-                                : "Leases and scheduled tasks need all present instances, and run on each side of a partition");
-        if (rule.isEmpty() && !isMajority && !isLocal) {
-            DefaultRuleDetector detector = new DefaultRuleDetector(grapevine);
-            context.addApplicationListener(detector);
-            detector.watch();
-        }
+        Leases leases = node.grapevine().leases(rule.equals("all") ? Replicas.all() : Replicas.majority());
         // Also for the application's own node.
         return new LeaseConfigurer(settings.gracePeriod(), settings.releaseDelay()).apply(leases);
     }

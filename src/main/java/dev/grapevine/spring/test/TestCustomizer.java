@@ -23,6 +23,7 @@ record TestCustomizer(@Nullable GrapevineCluster cluster) implements ContextCust
         BeanDefinitionRegistryPostProcessor settings =
                 beans -> TestSettings.apply(context.getEnvironment(), test.getActiveProfiles());
         context.addBeanFactoryPostProcessor(settings);
+        context.addBeanFactoryPostProcessor(beans -> TestSettings.overrideCustomizers(context.getEnvironment(), beans));
         if (cluster != null) {
             Class<?> kind = cluster.simulated() ? SimulatedApplication.class : LoopbackApplication.class;
             RootBeanDefinition configuration = new RootBeanDefinition(kind);

@@ -1,14 +1,17 @@
 package dev.grapevine.spring.test;
 
+import dev.grapevine.spring.GrapevineBuilderCustomizer;
 import dev.grapevine.spring.support.PropertyText;
 import dev.grapevine.test.LoopbackCluster;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
@@ -21,8 +24,8 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.core.io.Resource;
 
 /**
- * Isolates a node in tests: it binds a free loopback port, and has no seeds, secret or storage. Cached contexts stay open
- * while others start, so they cannot share a port, a cluster name or a directory.
+ * Isolates a node in tests: it binds a free loopback port, and has no seeds, secret, storage or expected members. Cached
+ * contexts stay open while others start, so they cannot share a port, a cluster name or a directory.
  *
  * <p>Values from the application's own files are meant for production and are overridden. Values from the test's
  * annotations, test resources, the command line or the environment are kept.
@@ -37,6 +40,8 @@ final class TestSettings {
     private static final String CLUSTER = "grapevine.cluster";
     private static final String SECRET = "grapevine.secret";
     private static final String STORAGE = "grapevine.storage.path";
+    private static final String EXPECTED = "grapevine.expected-members";
+    private static final String RETIRE = "grapevine.retire-absent-members";
 
     /**
      * Matches test resources, in directories such as target/test-classes, build/resources/test and out/test/resources.
@@ -64,8 +69,8 @@ final class TestSettings {
         settings.put("grapevine.advertise", "");
         if (!test.makes(SEEDS)) { // a test that sets seeds wants to join the application's cluster
             settings.put(SEEDS, "");
-            settings.put("grapevine.leases.rule", "all"); // the expected members of production are absent
-            settings.put("grapevine.sessions.require-majority", "false");
+            settings.put(EXPECTED, ""); // production's instances are absent
+            settings.put(RETIRE, "false");
             settings.put(CLUSTER, LoopbackCluster.newName());
         }
         if (!test.makes(SEEDS) || "".equals(environment.getProperty(SEEDS))) {
@@ -88,6 +93,23 @@ final class TestSettings {
         }
         settings.keySet().removeIf(test::makes);
         environment.getPropertySources().addFirst(new MapPropertySource(SOURCE, settings));
+    }
+
+    /** Overrides the same two settings of majorities where the application's customizers make them. */
+    static void overrideCustomizers(ConfigurableEnvironment environment, ConfigurableListableBeanFactory beans) {
+        PropertySource<?> settings =
+                Objects.requireNonNull(environment.getPropertySources().get(SOURCE));
+        if (beans.getBeanNamesForType(GrapevineBuilderCustomizer.class, true, false).length > 0) {
+            // A registered instance follows all bean definitions, so it has the last word.
+            beans.registerSingleton("grapevineTestOverrides", (GrapevineBuilderCustomizer) builder -> {
+                if (settings.containsProperty(EXPECTED)) {
+                    builder.expectedMembers(1);
+                }
+                if (settings.containsProperty(RETIRE)) {
+                    builder.retireAbsentMembers(false);
+                }
+            });
+        }
     }
 
     /** Returns whether the test sets seeds, and the application's files yield a secret that those may require. */

@@ -7,6 +7,7 @@ import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
 import dev.grapevine.lease.Lease;
 import dev.grapevine.lease.Leases;
+import dev.grapevine.replicated.Replicas;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
@@ -150,29 +151,21 @@ class ScheduledMethodsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            grapevine.expected-members=1 | a=b                       | a majority
-            grapevine.expected-members=3 | grapevine.leases.rule=ALL | all members
-            grapevine.expected-members=3 | grapevine.seeds=local:    | all members
-            grapevine.expected-members=3 | grapevine.seeds="local:"  | all members
-            a=b                          | a=b                       | all members
+            a=b                          | a=b                         | true
+            grapevine.expected-members=3 | grapevine.leases.rule=ALL   | false
+            a=b                          | grapevine.leases.rule="all" | false
+            grapevine.expected-members=3 | grapevine.seeds=local:      | true
+            grapevine.expected-members=3 | grapevine.seeds="local:"    | true
             """)
     @Tag("ci")
-    void theRuleFollowsTheExpectedMembersUnlessItIsSet(String one, String other, String rule, CapturedOutput log) {
-        ConfigurableApplicationContext context = start(application()
-                .properties(
-                        one,
-                        other,
-                        "grapevine.maps.ready-grace-period=0s",
-                        "logging.level.dev.grapevine.spring.handler=info"));
-        assertThat(log).doesNotContain("Leases and scheduled tasks");
+    void aLoneInstanceLocksUnderAMajorityUnlessTheRuleIsSet(String one, String other, boolean isMajority) {
+        ConfigurableApplicationContext context =
+                start(application().properties(one, other, "grapevine.maps.ready-grace-period=0s"));
+        Leases leases = context.getBean(Leases.class);
 
-        assertThat(context.getBean(Leases.class)
-                        .tryRun("a", lease -> Mono.empty())
-                        .block(Await.PATIENCE))
+        assertThat(leases.rule()).isEqualTo(isMajority ? Replicas.majority() : Replicas.all());
+        assertThat(leases.tryRun("a", lease -> Mono.empty()).block(Await.PATIENCE))
                 .isTrue();
-        assertThat(log)
-                .contains("Leases and scheduled tasks need " + rule.replace("members", "present"))
-                .doesNotContain("unknown property 'grapevine.leases");
     }
 
     @ParameterizedTest

@@ -31,6 +31,8 @@ class TestSettingsTest {
             grapevine.secret=${ORDERS_SECRET}
             grapevine.tls.mode=optional
             grapevine.zone=a
+            grapevine.expected-members=3
+            grapevine.retire-absent-members=true
             grapevine.storage.path=/var/lib/orders
             """;
 
@@ -122,6 +124,21 @@ class TestSettingsTest {
     void aTestThatOpensItsPortIsNotTrusted() throws IOException {
         assertThat(environment(Map.of("grapevine.bind", "0.0.0.0:0")).getProperty("grapevine.trusted-network"))
                 .isNull();
+    }
+
+    @Test
+    void productionsVotersCountOnlyInATestThatSetsThemOrJoinsThem() throws IOException {
+        assertThat(voters(Map.of())).containsExactly("", "false");
+        assertThat(voters(Map.of("grapevine.expected-members", "2"))).containsExactly("2", "false");
+        assertThat(voters(Map.of("grapevine.retire-absent-members", "true"))).containsExactly("", "true");
+        assertThat(voters(Map.of("grapevine.seeds", "127.0.0.1:7999"))).containsExactly("3", "true");
+    }
+
+    private List<String> voters(Map<String, Object> ofTheTest) throws IOException {
+        ConfigurableEnvironment environment = environment(ofTheTest);
+        return List.of(
+                environment.getRequiredProperty("grapevine.expected-members"),
+                environment.getRequiredProperty("grapevine.retire-absent-members"));
     }
 
     @Test
