@@ -128,7 +128,7 @@ import org.jspecify.annotations.Nullable;
  * </table>
  *
  * <p>Only {@code grapevine.links.unhealthy} and {@code grapevine.voters.awaited} identify members. Every other tag value
- * is registered at zero when a registry is bound. The first topics, up to a limit, are tagged by name. Further topics are tagged {@code other},
+ * is registered when a registry is bound. The first topics, up to a limit, are tagged by name. Further topics are tagged {@code other},
  * as is a topic of that name. Services, queues, limiters and atomic maps each have the same limit.
  *
  * <p>As usual in Micrometer, a registry references this observer weakly; the node keeps it reachable. Nodes that share

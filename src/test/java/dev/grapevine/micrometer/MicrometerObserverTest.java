@@ -62,8 +62,9 @@ class MicrometerObserverTest {
         assertThat(registry.find("grapevine.isolated").gauge()).isNotNull();
         assertThat(registry.find("grapevine.flapping").gauge()).isNotNull();
         assertThat(registry.find("grapevine.links.flapping").gauge()).isNotNull();
+        Meter majority = registry.get("grapevine.voters.majority").gauge();
         assertThat(registry.getMeters()).allSatisfy(meter -> assertThat(meter.measure())
-                .allSatisfy(measurement -> assertThat(measurement.getValue()).isZero()));
+                .allSatisfy(measurement -> assertThat(measurement.getValue()).isEqualTo(meter == majority ? 1 : 0)));
     }
 
     @Test

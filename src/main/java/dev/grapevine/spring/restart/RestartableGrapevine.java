@@ -270,6 +270,11 @@ public final class RestartableGrapevine implements Grapevine {
     }
 
     @Override
+    public Leases leases() {
+        return leases(Replicas.majority());
+    }
+
+    @Override
     public Leases leases(Replicas rule) {
         return new RestartableLeases(open(now -> leaseDefaults.apply(now.leases(rule))));
     }
@@ -327,6 +332,11 @@ public final class RestartableGrapevine implements Grapevine {
     @Override
     public <K, V> ReplicatedMap<K, V> map(String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
         return new RestartableMap<>(open(now -> now.map(name, keys, values, options)));
+    }
+
+    @Override
+    public <V> AtomicMap<String, V> atomicMap(String name, Codec<V> values) {
+        return new RestartableAtomicMap<>(open(now -> now.atomicMap(name, values)));
     }
 
     @Override
