@@ -67,10 +67,7 @@ class CallsAtAnyTimeTest extends LoopbackNodes {
                 new Call("enter", node -> users(node).enter("a", "b"), DONE, STOPPED),
                 new Call("leave", node -> users(node).leave("a"), DONE, STOPPED),
                 new Call(
-                        "majorityOnly",
-                        node -> map(node).majorityOnly().put("a", "b"),
-                        "has not joined yet",
-                        STOPPED));
+                        "majorityOnly", node -> map(node).majorityOnly().put("a", "b"), "has not joined yet", STOPPED));
     }
 
     @ParameterizedTest

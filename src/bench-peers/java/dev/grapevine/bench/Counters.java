@@ -35,8 +35,7 @@ record Counters(ToLongFunction<String> increment, Consumer<String> read) {
     static Counters start(Kind kind, Placement placement) throws IOException, InterruptedException {
         return switch (kind) {
             case GRAPEVINE -> {
-                Grapevine node = GrapevineRequests.join(
-                        GrapevineRequests.builder(placement), placement);
+                Grapevine node = GrapevineRequests.join(GrapevineRequests.builder(placement), placement);
                 AtomicMap<String, Long> map = node.atomicMap("numbers", JsonCodec.of(Long.class), Replicas.majority());
                 node.ready().block(Fanout.PATIENCE);
                 yield new Counters(key -> map.update(key, Counters::next).block(), key -> map.get(key)

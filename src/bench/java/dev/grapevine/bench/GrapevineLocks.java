@@ -11,8 +11,7 @@ final class GrapevineLocks implements Locks {
     private final Leases leases;
 
     GrapevineLocks(Placement placement) {
-        Grapevine node = GrapevineRequests.join(
-                GrapevineRequests.builder(placement), placement);
+        Grapevine node = GrapevineRequests.join(GrapevineRequests.builder(placement), placement);
         node.ready().block(Fanout.PATIENCE);
         String rule = Arguments.passed("rule", "majority");
         leases = node.leases(

@@ -3,7 +3,6 @@ package dev.grapevine.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.stream.IntStream;
 import dev.grapevine.LogLines;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.lease.LeaseUnavailableException;
@@ -12,6 +11,7 @@ import dev.grapevine.storage.SyncPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -176,8 +176,8 @@ class DefaultMajorityTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
     void aRestartOfAllByAKillKeepsTheStoredNumbers(int members) {
-        NumberedCluster at =
-                NumberedCluster.listed(SimulatedCluster.builder().members(members).storage(SyncPolicy.EVERY_SECOND));
+        NumberedCluster at = NumberedCluster.listed(
+                SimulatedCluster.builder().members(members).storage(SyncPolicy.EVERY_SECOND));
         at.pass(2);
 
         at.listed.forEach(at.cluster::crash);

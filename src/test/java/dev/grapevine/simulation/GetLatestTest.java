@@ -210,9 +210,8 @@ class GetLatestTest {
 
         for (int round = 0; round < 60; round++) {
             String value = "v" + round;
-            Mono<String> written = map(0).put("k", value)
-                    .then(map(1).getLatest("k"))
-                    .onErrorComplete(NotConfirmedException.class);
+            Mono<String> written =
+                    map(0).put("k", value).then(map(1).getLatest("k")).onErrorComplete(NotConfirmedException.class);
             String seen = cluster.await(written, LIMIT);
             assertThat(seen).isIn(value, null);
             checked += seen == null ? 0 : 1;

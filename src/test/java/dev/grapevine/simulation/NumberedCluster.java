@@ -52,7 +52,8 @@ final class NumberedCluster {
 
     /** Starts members that have yet to use a majority. */
     static NumberedCluster unused(int members, int seeds) {
-        NumberedCluster at = new NumberedCluster(SimulatedCluster.builder().members(members).seedMembers(seeds), true);
+        NumberedCluster at =
+                new NumberedCluster(SimulatedCluster.builder().members(members).seedMembers(seeds), true);
         at.pass(15);
         return at;
     }

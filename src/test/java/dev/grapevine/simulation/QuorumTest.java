@@ -1,7 +1,6 @@
 package dev.grapevine.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Quorum;

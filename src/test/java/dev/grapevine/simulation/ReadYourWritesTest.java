@@ -2,13 +2,12 @@ package dev.grapevine.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.runtime.store.LeasedReader.Rule;
-import dev.grapevine.runtime.store.LeasedReader.Options;
-import reactor.util.context.Context;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.runtime.store.LeasedReader.Options;
+import dev.grapevine.runtime.store.LeasedReader.Rule;
 import dev.grapevine.storage.SyncPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
 
 @NullMarked
 class ReadYourWritesTest {

@@ -39,8 +39,7 @@ public final class QuorumView {
     public QuorumView(int expected, LongSupplier wallMillis) {
         this.expected = Math.max(1, expected);
         this.wallMillis = wallMillis;
-        this.state = new LatestValue<>(
-                new Quorum(0, this.expected, false, now(), List.of(), NOT_JOINED));
+        this.state = new LatestValue<>(new Quorum(0, this.expected, false, now(), List.of(), NOT_JOINED));
     }
 
     private Instant now() {

@@ -1,9 +1,8 @@
 package dev.grapevine.protocol.stores.quorum;
 
-import java.util.Objects;
-import dev.grapevine.membership.MemberId;
 import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.DialFailure;
@@ -15,6 +14,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 

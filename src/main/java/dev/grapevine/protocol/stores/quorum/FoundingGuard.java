@@ -85,7 +85,8 @@ final class FoundingGuard {
             return "These seeds do not answer: " + names(reach.silent().stream());
         }
         if (isOutsider) {
-            return "This member is not among its seeds, and has reached none of them: " + names(reach.refusing().stream());
+            return "This member is not among its seeds, and has reached none of them: "
+                    + names(reach.refusing().stream());
         }
         if (strangers.size() >= writers.present()) {
             return "These members do not answer: " + names(strangers.stream().map(exits::nameOf));

@@ -224,9 +224,8 @@ public final class QuorumCore {
         boolean isDue = links.size() > 1 && links.size() < MAX_WATCHED && now.nanos() - askedAt >= ASK_NANOS;
         if (isDue && census.isSelfSizing() && census.isMajorityUsed() && census.listedVoters() > 0) {
             askedAt = now.nanos();
-            links.stream()
-                    .filter(peer -> exits.isQuiet(peer, now))
-                    .forEach(peer -> stores.registry().requestDigest(peer, StoreReader.CENSUS, now, out));
+            links.stream().filter(peer -> exits.isQuiet(peer, now)).forEach(peer -> stores.registry()
+                    .requestDigest(peer, StoreReader.CENSUS, now, out));
         }
     }
 

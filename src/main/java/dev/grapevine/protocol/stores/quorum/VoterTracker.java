@@ -1,6 +1,5 @@
 package dev.grapevine.protocol.stores.quorum;
 
-import java.util.stream.Stream;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.Input.Confirm;
@@ -17,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -276,7 +276,8 @@ final class VoterTracker implements Voters {
                 && !hasLeft()
                 && !cluster.isPartial();
         return isFirstUse && mayFound()
-                ? Stream.concat(writers.members().stream(), founding.strangers().stream()).toList()
+                ? Stream.concat(writers.members().stream(), founding.strangers().stream())
+                        .toList()
                 : List.of();
     }
 
