@@ -299,6 +299,39 @@ class DefaultMajorityTest {
     }
 
     @Test
+    void aDirectoryOfMembersThatStoppedTogetherLacksNoNumber() {
+        NumberedCluster at = NumberedCluster.listed(SimulatedCluster.builder().members(2).storage(SyncPolicy.EVERY_SECOND));
+        List.of(0, 1).forEach(member -> at.node(member).leave().subscribe());
+        at.pass(1);
+        assertThat(at.counts(1)).isTrue();
+        at.cluster.stop(0);
+        at.pass(5);
+        at.counts(1); // it may fail, but the restarted member must not repeat its number
+        at.cluster.stop(1);
+        at.pass(5);
+
+        at.cluster.replace(0);
+        at.awaitReady(0);
+
+        assertThat(at.counts(0)).isTrue();
+    }
+
+    @Test
+    void twoOfThreeThatReturnFromAPowerCutReportThatTheyWait() {
+        NumberedCluster at = NumberedCluster.listed(SimulatedCluster.builder().storage(SyncPolicy.EVERY_SECOND));
+        at.pass(2);
+        at.cluster.faults().cutAllPower();
+        List.of(0, 1).forEach(at.cluster::replace);
+        at.pass(20);
+
+        assertThat(at.counts(0)).isFalse();
+        assertThat(at.node(0).currentQuorum().isMajority()).isFalse();
+        assertThat(at.node(0).currentQuorum().advice()).contains("retireAbsentMembers()");
+        at.cluster.await(at.node(0).retireAbsentMembers(), PROMPT);
+        assertThat(at.counts(0)).isTrue();
+    }
+
+    @Test
     void membersThatStopTogetherHandOutEachNumberOnce() {
         NumberedCluster at = NumberedCluster.listed(2);
         List.of(0, 1).forEach(member -> at.node(member).leave().subscribe());

@@ -139,7 +139,7 @@ final class DialOutcomeHandler {
         target.failedAt = now;
         target.rejected = cause != DialFailure.TIMEOUT && cause != DialFailure.UNREACHABLE;
         // A proxy also closes the connection if it cannot reach a member that is running.
-        target.isVacant = target.rejected && cause != DialFailure.CLOSED;
+        target.isVacant = target.rejected && cause != DialFailure.CLOSED && cause != DialFailure.NOT_READY;
         // A pause on top of the timeout would outlast the grace period of a seed that starts meanwhile.
         long from = target.seed && !target.rejected ? target.dialledAt : now;
         target.notBefore = from + waitAfterFailure(target, cause);

@@ -52,7 +52,7 @@ final class DialTarget {
     /** Whether the latest dial was rejected, as opposed to accepted or unanswered. */
     boolean rejected;
 
-    /** Whether the host has shown, since the last link, that no member of this cluster accepts links there. */
+    /** Whether the host has shown, since the last link, that no member of this cluster runs there. */
     boolean isVacant;
 
     long dialledAt;

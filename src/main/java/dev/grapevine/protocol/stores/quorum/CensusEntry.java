@@ -83,6 +83,10 @@ record CensusEntry(
         return isVoter && status == Status.LEFT && absentSince != 0;
     }
 
+    boolean isRecoveringDirectory() {
+        return storage.directory() != 0 && storage.history() == 0;
+    }
+
     boolean mayVote() {
         return counts() && !isSuspended();
     }

@@ -334,7 +334,7 @@ public final class ConfirmationCoordinator {
         boolean isAmongLeavers = tracker.isAmongLeavers(call.wanted, present);
         Set<Origin> members = isAmongLeavers ? new LinkedHashSet<>(links) : present;
         int needed = isAmongLeavers
-                ? tracker.neededAmongLeavers(members.size())
+                ? tracker.neededAmongLeavers(call.wanted, members.size())
                 : tracker.needed(call.wanted, members, call.isSlotVacant);
         int neededPeers = call.wanted.majority() && !tracker.votes() ? needed : needed - 1;
         if (call.visibility != null || call.renewal != null) {

@@ -1,5 +1,7 @@
 package dev.grapevine.protocol.stores.quorum;
 
+import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.internal.Trait;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.step.Input.Confirm;
@@ -51,6 +53,9 @@ final class VoterTracker implements Voters {
 
     /** The peers that this member has been linked to since its leave. */
     private final Set<Origin> lastPeers = new HashSet<>();
+
+    /** Those of the {@link #lastPeers} that have left too, and have then closed their links. */
+    private final Set<Origin> stoppedPeers = new HashSet<>();
 
     /** The census at the leave, for as long as this member {@link #keepsSlot keeps its slot}. */
     private final Map<Origin, CensusEntry> censusAtLeave = new TreeMap<>();
@@ -139,8 +144,8 @@ final class VoterTracker implements Voters {
     void linkDown(Origin origin, LinkLoss cause) {
         Peer peer = synced.remove(origin);
         if (census.isSelfSizing()) {
-            if (cause == LinkLoss.LOST && census.hasLeft(origin)) {
-                lastPeers.remove(origin); // it has stopped, and the last member must be able to finish its work
+            if (cause == LinkLoss.LOST && census.hasLeft(origin) && lastPeers.contains(origin)) {
+                stoppedPeers.add(origin);
             }
         } else if (peer != null && isFellowStarter(peer)) {
             unlinked.add(origin);
@@ -373,12 +378,19 @@ final class VoterTracker implements Voters {
 
     /** Returns whether the present members hold too few slots for a majority. */
     boolean lacksVoters() {
-        return !census.voters().isMajority(census.listedVoters() - census.absentVoters());
+        VoterSet voters = census.voters();
+        return !voters.isMajority((int) voters.members().stream().filter(this::isAvailable).count());
+    }
+
+    /** A voter that has restarted with an incomplete directory keeps its slot, but may need the absent ones to vote again. */
+    private boolean isAvailable(Origin voter) {
+        return writers.isRunning(voter.id())
+                && (census.absentVoters() == 0 || !census.is(voter, CensusEntry::isRecoveringDirectory));
     }
 
     /** Returns whether the absent voters stay in the set unless members return, join or are retired by an operator. */
     boolean isOutvoted() {
-        return !mayChangeVoters(census.voters(), writers::isPresent) && !mayTakeOver();
+        return !mayChangeVoters(census.voters(), this::isAvailable) && !mayTakeOver();
     }
 
     /** Returns whether a lenient call needs no majority: one of two voters must do, and so must a sole survivor. */
@@ -528,8 +540,18 @@ final class VoterTracker implements Voters {
         return hasLeft() && call.majority() && members.isEmpty() && census.absentVoters() == 0;
     }
 
-    int neededAmongLeavers(int linked) {
-        return Math.max(linked + 1, Math.max(majority(), VoterSet.majorityOf(lastPeers.size() + 1)));
+    /**
+     * Without a configured size, the last member may finish its work alone. But any one directory can found the next voter
+     * set, so each must have all that the application has written.
+     */
+    int neededAmongLeavers(Confirm call, int linked) {
+        if (census.isSelfSizing()
+                && census.storage().directory() != 0
+                && !Trait.BOOKKEEPING.appliesToStore(TypedValue.name(call.store()))) {
+            return lastPeers.size() + 1;
+        }
+        int running = lastPeers.size() - stoppedPeers.size();
+        return Math.max(linked + 1, Math.max(majority(), VoterSet.majorityOf(running + 1)));
     }
 
     /** Returns whether a peer abstains only because it has left, like this member. */
