@@ -117,6 +117,19 @@ class DefaultMajorityTest {
     }
 
     @Test
+    void aSurvivorOfAFixedListContinuesWhenOneOfTwoKilledMembersRestarts() {
+        NumberedCluster at = NumberedCluster.fixed(3, 3);
+        at.cluster.crash(0);
+        at.cluster.crash(1);
+        assertThat(at.counts(2)).isFalse();
+
+        at.cluster.replace(0);
+
+        assertThat(at.counts(2)).isTrue();
+        assertThat(at.counts(0)).isTrue();
+    }
+
+    @Test
     void aMinorityWaitsForKilledMembersThatHaveStorage() {
         NumberedCluster at = NumberedCluster.listed(SimulatedCluster.builder().storage(SyncPolicy.EVERY_SECOND));
         at.cluster.crash(0);

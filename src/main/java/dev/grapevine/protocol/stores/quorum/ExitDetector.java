@@ -134,9 +134,15 @@ public final class ExitDetector {
     boolean isDelisted(Origin member) {
         Run run = dead.get(member);
         return run != null
-                && ((run.wasListed && !isListed(run) && listing.unanswered().isEmpty())
-                        || present.values().stream()
-                                .anyMatch(later -> later.member.address().equals(run.member.address())));
+                && ((run.wasListed && !isListed(run) && listing.unanswered().isEmpty()) || isSucceeded(member));
+    }
+
+    /** Returns whether a later member is present at a dead member's address. */
+    boolean isSucceeded(Origin member) {
+        Run run = dead.get(member);
+        return run != null
+                && present.values().stream()
+                        .anyMatch(later -> later.member.address().equals(run.member.address()));
     }
 
     /** Returns whether the seeds are exactly the running processes, so that no partition separates any of them. */

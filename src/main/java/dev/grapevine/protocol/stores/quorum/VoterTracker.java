@@ -364,10 +364,12 @@ final class VoterTracker implements Voters {
             return false;
         }
         boolean isHalfWithoutVote = !census.mayAbsentBeMajority() && state.hasTakenSlot() && !isRecovered();
-        boolean areGone = census.absentVoterEntries().stream()
-                .allMatch(entry ->
-                        exits.isDelisted(entry.member()) && (entry.storage().directory() == 0 || exits.isExact()));
-        return (isHalfWithoutVote || areGone)
+        List<CensusEntry> absent = census.absentVoterEntries();
+        long unsucceeded = absent.stream().filter(entry -> !exits.isSucceeded(entry.member())).count();
+        boolean areGone = unsucceeded <= census.listedVoters() - absent.size()
+                || absent.stream().allMatch(entry -> exits.isDelisted(entry.member()));
+        boolean mayReturn = !exits.isExact() && absent.stream().anyMatch(entry -> entry.storage().directory() != 0);
+        return (isHalfWithoutVote || (areGone && !mayReturn))
                 && (census.suspended() == null || 1 + count(this::isInformed) >= writers.present());
     }
 
