@@ -104,6 +104,25 @@ class DefaultMajorityTest {
     }
 
     @Test
+    void aRetiredMemberThatResumesWhileItsPeerLeavesFirstCatchesUp() {
+        NumberedCluster at = NumberedCluster.listed(2);
+        int older = at.byAge(0);
+        at.cluster.faults().latency(Duration.ofMillis(20), Duration.ZERO);
+        at.cluster.stall(1 - older, Duration.ofSeconds(25));
+        at.pass(20);
+        assertThat(at.counts(older)).isTrue();
+        at.node(older).leave().subscribe();
+        Mono<?> alone = at.node(1 - older)
+                .views()
+                .filter(members -> members.size() == 1)
+                .next();
+
+        at.cluster.await(alone, Duration.ofSeconds(10));
+
+        assertThat(at.counts(1 - older)).isTrue();
+    }
+
+    @Test
     void aMinorityTakesOverOnlyWhenTheKilledMembersAreNoLongerListed() {
         NumberedCluster at = NumberedCluster.listed(3);
         at.cluster.crash(0);
@@ -313,7 +332,8 @@ class DefaultMajorityTest {
 
     @Test
     void aDirectoryOfMembersThatStoppedTogetherLacksNoNumber() {
-        NumberedCluster at = NumberedCluster.listed(SimulatedCluster.builder().members(2).storage(SyncPolicy.EVERY_SECOND));
+        NumberedCluster at =
+                NumberedCluster.listed(SimulatedCluster.builder().members(2).storage(SyncPolicy.EVERY_SECOND));
         List.of(0, 1).forEach(member -> at.node(member).leave().subscribe());
         at.pass(1);
         assertThat(at.counts(1)).isTrue();

@@ -106,11 +106,25 @@ final class Census {
 
     /** Must be called before the {@link WriterRegistry} learns of the change. */
     void memberChanged(Origin member, MemberStatus status, Time now) {
-        if (status == MemberStatus.LEFT && writers.isPresent(member)) {
+        if (status == MemberStatus.LEFT && writers.isPresent(member) && !awaitsLeavers()) {
             votersBeforeSync--;
         }
         isCurrent = false;
         changedAt = now.wallMillis();
+    }
+
+    /**
+     * Returns whether a leave lowers the size only after a sync. Without a floor, the remaining members could otherwise be
+     * a majority that lacks confirmed writes, or that has not learned of its own retirement.
+     */
+    boolean awaitsLeavers() {
+        return isSelfSizing() && isMajorityUsed();
+    }
+
+    /** Returns the voter set without the slots that only the syncs in progress keep. */
+    VoterSet settledVoters() {
+        VoterSet current = voters();
+        return awaitsLeavers() ? new VoterSet(current.members(), 1) : current;
     }
 
     /** Returns whether this member continues an earlier run in the same directory. */

@@ -76,13 +76,14 @@ final class CensusWriter {
 
     /** Returns the writes that are due. */
     List<Input.Write> tick(Time now) {
-        tracker.firstVoters().stream()
-                .map(member -> CensusEntry.running(member, true, DirectoryId.NONE))
-                .forEach(entry -> write(entry.key(), entry.value()));
         if (keepsEntry() && census.lacksMark()) {
             write(Census.MAJORITY_MARK, MARK_VALUE);
         }
-        if (!writes.isEmpty()) {
+        List<Origin> firstVoters = tracker.firstVoters();
+        if (!firstVoters.isEmpty()) {
+            firstVoters.stream()
+                    .map(member -> CensusEntry.running(member, true, DirectoryId.NONE))
+                    .forEach(entry -> write(entry.key(), entry.value()));
             return take();
         }
         boolean isNew = tracker.state() == VoterState.RECOVERING && !hasOwnSlot();

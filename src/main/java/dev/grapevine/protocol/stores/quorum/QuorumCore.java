@@ -165,6 +165,10 @@ public final class QuorumCore {
         if (status.isPresent() && census.sawFail(member)) {
             confirmations.memberReturned(now);
         }
+        if (status == MemberStatus.LEFT && census.awaitsLeavers() && links.contains(member)) {
+            census.voters(); // notes their number before the sync
+            stores.inventories().begin(member, now, out);
+        }
         exits.memberChanged(changed, status);
         census.memberChanged(member, status, now);
         stores.memberChanged(member, status, now);

@@ -365,10 +365,13 @@ final class VoterTracker implements Voters {
         }
         boolean isHalfWithoutVote = !census.mayAbsentBeMajority() && state.hasTakenSlot() && !isRecovered();
         List<CensusEntry> absent = census.absentVoterEntries();
-        long unsucceeded = absent.stream().filter(entry -> !exits.isSucceeded(entry.member())).count();
+        long unsucceeded = absent.stream()
+                .filter(entry -> !exits.isSucceeded(entry.member()))
+                .count();
         boolean areGone = unsucceeded <= census.listedVoters() - absent.size()
                 || absent.stream().allMatch(entry -> exits.isDelisted(entry.member()));
-        boolean mayReturn = !exits.isExact() && absent.stream().anyMatch(entry -> entry.storage().directory() != 0);
+        boolean mayReturn = !exits.isExact()
+                && absent.stream().anyMatch(entry -> entry.storage().directory() != 0);
         return (isHalfWithoutVote || (areGone && !mayReturn))
                 && (census.suspended() == null || 1 + count(this::isInformed) >= writers.present());
     }
@@ -380,8 +383,9 @@ final class VoterTracker implements Voters {
 
     /** Returns whether the present members hold too few slots for a majority. */
     boolean lacksVoters() {
-        VoterSet voters = census.voters();
-        return !voters.isMajority((int) voters.members().stream().filter(this::isAvailable).count());
+        VoterSet voters = census.settledVoters();
+        return !voters.isMajority(
+                (int) voters.members().stream().filter(this::isAvailable).count());
     }
 
     /** A voter that has restarted with an incomplete directory keeps its slot, but may need the absent ones to vote again. */
@@ -402,7 +406,7 @@ final class VoterTracker implements Voters {
 
     /** Returns whether the present members are fewer than half, so that no retirement is about to restore a majority. */
     boolean isMinority() {
-        VoterSet voters = census.voters();
+        VoterSet voters = census.settledVoters();
         return !hasLeft()
                 && (writers.present() < VoterSet.majorityOf(census.floor())
                         || !voters.intersectsEveryMajority(writers.present()));
