@@ -217,12 +217,11 @@ final class AtomicCaller {
                 })
                 .doOnError(AtomicCallException.class, this::failed)
                 .doFinally(signal -> call.endedAt = workload.now());
-        workload.call(
+        workload.callMajority(
                 call.caller,
                 "an atomic call",
                 CONTENDED,
-                cancels ? recorded.takeUntilOther(call.caller.delay(random.nextLong(12))) : recorded,
-                run.voters.unlessMinority());
+                cancels ? recorded.takeUntilOther(call.caller.delay(random.nextLong(12))) : recorded);
     }
 
     /** Even on a minority side, contention is no reason to give up. A failed confirmation is a cause. */

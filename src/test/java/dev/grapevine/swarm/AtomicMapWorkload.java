@@ -4,7 +4,6 @@ import static dev.grapevine.swarm.Audit.upTo;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.faultcost.Figure.Column;
-import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.StoreStats;
 import dev.grapevine.simulation.SimulationRandom;
 import dev.grapevine.swarm.AtomicKeyHistory.Version;
@@ -54,7 +53,7 @@ final class AtomicMapWorkload extends Workload {
     @Override
     void start(Instance instance) {
         // A member sweeps only the maps that it has opened.
-        List.of(TOKENS, COUNTER).forEach(name -> instance.node.atomicMap(name, Codecs.utf8(), Replicas.majority()));
+        List.of(TOKENS, COUNTER).forEach(name -> instance.node.atomicMap(name, Codecs.utf8()));
     }
 
     @Override
@@ -110,7 +109,7 @@ final class AtomicMapWorkload extends Workload {
     }
 
     private boolean mayBeRefoundedSince(long since) {
-        return run.voters.mayBeRefoundedSince(Math.max(0, since - Timeline.TRANSFER));
+        return run.voters.mayBeRefoundedSince(since - Timeline.TRANSFER);
     }
 
     @Override

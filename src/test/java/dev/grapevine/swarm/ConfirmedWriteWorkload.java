@@ -43,7 +43,9 @@ final class ConfirmedWriteWorkload extends Workload {
     }
 
     @Override
-    void start(Instance instance) {}
+    void start(Instance instance) {
+        instance.node.currentQuorum(); // the cluster tracks its voters from the first use
+    }
 
     @Override
     void act(Instance instance, SimulationRandom random) {
@@ -63,15 +65,10 @@ final class ConfirmedWriteWorkload extends Workload {
         Mono<Void> write = value == null
                 ? map(writer).remove("key-" + key, Replicas.majority(), TIMEOUT)
                 : map(writer).put("key-" + key, payload(value, random), Replicas.majority(), TIMEOUT);
-        call(
-                writer,
-                "a majority write",
-                PROMPT,
-                write.doOnSuccess(done -> {
-                    history.set(index, history.get(index).withEnd(now()));
-                    readElsewhere(key, random);
-                }),
-                run.voters.unlessMinority());
+        callMajority(writer, "a majority write", PROMPT, write.doOnSuccess(done -> {
+            history.set(index, history.get(index).withEnd(now()));
+            readElsewhere(key, random);
+        }));
     }
 
     private void readElsewhere(int key, SimulationRandom random) {
@@ -84,15 +81,14 @@ final class ConfirmedWriteWorkload extends Workload {
 
     private void read(Instance reader, int key) {
         long began = now();
-        call(
+        callMajority(
                 reader,
                 "a majority read",
                 PROMPT,
                 map(reader).caughtUp(Replicas.majority(), TIMEOUT).doOnSuccess(done -> {
                     String value = map(reader).get("key-" + key);
                     check(reader, key, RegisterCall.read(began, now(), value == null ? null : number(value)));
-                }),
-                run.voters.unlessMinority());
+                }));
     }
 
     private void check(Instance reader, int key, RegisterCall<Integer> read) {

@@ -12,7 +12,6 @@ enum Feature {
     JOBS,
     LEASES,
     LARGE_PAYLOADS,
-    /** Also selects {@code majority()} for leases. */
     EXPECTED_MEMBERS,
     ONE_SEED,
     ZONES,
@@ -34,7 +33,6 @@ enum Feature {
     LATEST_READS,
     HIBERNATE_CACHE,
     RATE_LIMITS,
-    /** With {@link #EXPECTED_MEMBERS}. */
     CONFIRMED_WRITES,
     CAUSAL_TOPICS,
     BROWSER_STREAMS,
@@ -42,10 +40,13 @@ enum Feature {
     SPRING_CACHES,
     /** The log of recent operations is too short for most repairs, as it is after many writes. */
     SHORT_LOG,
-    /** With {@link #EXPECTED_MEMBERS}. */
     ATOMIC_MAPS,
     /** Instances call more often, and until the moment that they stop. */
-    BUSY;
+    BUSY,
+    /** The seeds are the running instances, and those that have just ended. Otherwise they are the first hosts. */
+    CHANGING_SEEDS,
+    /** With {@link #LEASES}: their rule is {@code all()}. */
+    LEASES_OF_ALL;
 
     /** The features that have a workload. Append new ones, so that the seeds of CI keep their plans. */
     static final List<Feature> WORKLOADS = List.of(

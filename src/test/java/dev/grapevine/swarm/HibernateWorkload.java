@@ -107,12 +107,16 @@ final class HibernateWorkload extends ReadLeaseWorkload {
                 .filter(other ->
                         other.exitedAt >= since - ReadLease.LENGTH.toMillis() && mayHaveLost(other, writer, since))
                 .count();
-        if (plan.has(Feature.EXPECTED_MEMBERS) && plan.members() > 1) {
+        if (!plan.isSelfSizing()) {
             return side > plan.members() / 2;
         }
-        return side > 1
-                || writer.leftAt <= now()
-                || (reader.host == 0 && (plan.has(Feature.ONE_SEED) || plan.members() == 1));
+        long opposing = running().stream()
+                .filter(other -> run.voters.stays(other) && !mayHaveLost(other, writer, since))
+                .count();
+        if (side < opposing && !run.voters.mayBeRefoundedSince(since)) {
+            return false;
+        }
+        return side > 1 || writer.leftAt <= now() || (reader.host == 0 && SeedModel.hosts(plan) == 1);
     }
 
     /** No lock may remain, and no lease be refused. */

@@ -43,7 +43,7 @@ final class LatestReadWorkload extends ReadLeaseWorkload {
                     writes.add(new Write(value, completed(writer, began)));
                     readEverywhere(random);
                 });
-        callLocal(writer, "a visible put", PROMPT, put);
+        callMajority(writer, "a visible put", PROMPT, put);
     }
 
     @Override
@@ -54,10 +54,12 @@ final class LatestReadWorkload extends ReadLeaseWorkload {
         int last = Math.max(0, writes.size() - 1 - (random.nextBoolean() ? 0 : random.nextInt(6)));
         String key = writes.get(last).copies.writer.toString();
         long began = now();
-        callRead(
+        callMajority(
                 reader,
                 "getLatest",
-                map(reader).getLatest(key).doOnSuccess(value -> check(reader, began, last, parse(value))));
+                PROMPT,
+                map(reader).getLatest(key).doOnSuccess(value -> check(reader, began, last, parse(value))),
+                unlessStarting(reader));
     }
 
     /** An excuse for the last write is none for the earlier writes of its key. */
@@ -73,7 +75,7 @@ final class LatestReadWorkload extends ReadLeaseWorkload {
                 PROMISE,
                 value >= write.value,
                 () -> reader + " read " + value + " from " + began + " to " + now() + " after " + write,
-                unlessCutOff(reader, began, write.copies));
+                unlessRefounded(reader, began, write.copies));
     }
 
     private static int parse(@Nullable String value) {

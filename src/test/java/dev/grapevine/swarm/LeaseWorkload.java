@@ -25,7 +25,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 
-/** A leader, a contended and a free lock, once-only names and a schedule, under the rule that Spring would choose. */
+/** A leader, a contended and a free lock, once-only names and a schedule. */
 final class LeaseWorkload extends Workload {
 
     private static final Duration PERIOD = Duration.ofSeconds(4);
@@ -114,11 +114,18 @@ final class LeaseWorkload extends Workload {
     private Waiver[] waivers(Instance earlier, Instance later, long since, Waiver... others) {
         Waiver partition = unless(
                 "all() in a partition",
-                () -> !plan.has(Feature.EXPECTED_MEMBERS)
+                () -> plan.has(Feature.LEASES_OF_ALL)
                         && timeline.instances.stream()
                                 .filter(other -> other == earlier || (!earlier.isRunning() && other.exitedAt >= since))
                                 .anyMatch(other -> timeline.wasPartitioned(other, later, since)));
-        return Stream.concat(Stream.of(partition, run.voters.unlessRefoundedSince(since)), Stream.of(others))
+        return Stream.concat(
+                        Stream.of(
+                                partition,
+                                plan.has(Feature.LEASES_OF_ALL)
+                                        ? unless(
+                                                "no member kept the state", () -> run.voters.mayHaveLostAllSince(since))
+                                        : run.voters.unlessRefoundedSince(since)),
+                        Stream.of(others))
                 .toArray(Waiver[]::new);
     }
 
@@ -198,11 +205,17 @@ final class LeaseWorkload extends Workload {
                     boolean wasGranted = term != null && term.holder == caller && term.at >= began;
                     history.set(index, new Claim(caller, began, now(), wasGranted));
                 }),
-                run.voters.unlessMinority(),
+                unlessMinoritySince(began),
                 unlessAllAwaitsVictim(began),
                 unlessStruckClaimant(name, began),
                 unlessOldClaimsReturnedSince(began - LEASE_TIME),
                 unlessClaimantsClockJumped(name, began - LEASE_TIME));
+    }
+
+    private Waiver unlessMinoritySince(long since) {
+        return plan.has(Feature.LEASES_OF_ALL)
+                ? unless("no member served", () -> timeline.servingSince(since).isEmpty())
+                : run.voters.unlessMinoritySince(since);
     }
 
     private Waiver unlessClaimantsClockJumped(String name, long since) {
@@ -217,7 +230,7 @@ final class LeaseWorkload extends Workload {
     private Waiver unlessAllAwaitsVictim(long since) {
         return unless(
                 "all() waits for a struck member",
-                () -> !plan.has(Feature.EXPECTED_MEMBERS)
+                () -> plan.has(Feature.LEASES_OF_ALL)
                         && timeline.during(since, now())
                                 .anyMatch(outage -> outage.kind() == Fault.Kind.FULL_DISK
                                         ? plan.has(Feature.SYNC_ALWAYS)
@@ -231,11 +244,11 @@ final class LeaseWorkload extends Workload {
     /** The locks of a struck instance stay taken for the lease time. */
     private Waiver unlessStruckClaimant(String name, long since) {
         return unless("a struck member had claimed it", () -> claims.get(name).stream()
-                .filter(claim -> claim.caller.isRunning()
-                        ? claim.to + LEASE_TIME >= since && !timeline.isHealthy(claim.caller, since)
-                        : expiry(name, claim) >= since)
-                .anyMatch(claim -> timeline.wasStruck(claim.caller, claim.from, claim.to)
-                        || (claim.caller.wasKilled && claim.to + PROMPT >= claim.caller.exitedAt)));
+                .filter(claim -> !claim.caller.isRunning()
+                        || (claim.to + LEASE_TIME >= since && !timeline.isHealthy(claim.caller, since)))
+                .filter(claim -> timeline.wasStruck(claim.caller, claim.from, claim.to)
+                        || (claim.caller.wasKilled && claim.to + PROMPT >= claim.caller.exitedAt))
+                .anyMatch(claim -> claim.caller.isRunning() || expiry(name, claim) >= since));
     }
 
     /** A new member counts from its own start, unless the claim was removed: by the next holder, or after a minute. */
@@ -272,7 +285,7 @@ final class LeaseWorkload extends Workload {
                 promise,
                 now() - since <= limit + LEASE_TIME,
                 () -> "no work from " + lastWorkAt + " to " + now(),
-                Stream.concat(Stream.of(run.voters.unlessMinoritySince(since)), Stream.of(others))
+                Stream.concat(Stream.of(unlessMinoritySince(since)), Stream.of(others))
                         .toArray(Waiver[]::new));
     }
 
@@ -310,6 +323,6 @@ final class LeaseWorkload extends Workload {
     }
 
     private Leases leases(Instance instance) {
-        return instance.node.leases(plan.has(Feature.EXPECTED_MEMBERS) ? Replicas.majority() : Replicas.all());
+        return plan.has(Feature.LEASES_OF_ALL) ? instance.node.leases(Replicas.all()) : instance.node.leases();
     }
 }

@@ -146,9 +146,7 @@ final class MembershipWorkload extends Workload {
                     "all know the latest metadata",
                     serving.stream().allMatch(reader -> revision(reader, instance) == revision(instance, instance)),
                     instance::toString);
-            if (plan.has(Feature.EXPECTED_MEMBERS)) {
-                verifyMajority(instance);
-            }
+            verifyMajority(instance);
         }
     }
 

@@ -28,6 +28,11 @@ record Plan(long seed, int members, List<Feature> features, List<Fault> faults) 
         return features.contains(feature);
     }
 
+    /** Returns whether no floor is set, so that the seeds and the ports of absent voters decide who continues. */
+    boolean isSelfSizing() {
+        return !has(Feature.EXPECTED_MEMBERS) || members == 1;
+    }
+
     @Override
     public String toString() {
         return "plan(" + seed + "L, " + members

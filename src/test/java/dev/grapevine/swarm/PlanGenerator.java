@@ -44,7 +44,7 @@ final class PlanGenerator {
                 seed,
                 members,
                 Stream.of(Feature.values())
-                        .filter(feature -> feature != Feature.BUSY
+                        .filter(feature -> feature.compareTo(Feature.BUSY) < 0
                                 && (feature.compareTo(Feature.SMALL_BUFFERS) >= 0 ? added : random).nextInt(100) < 40)
                         .toArray(Feature[]::new));
         for (int count = random.nextInt(1, 7); count > 0; count--) {
@@ -54,9 +54,30 @@ final class PlanGenerator {
         }
         SimulationRandom cpu = SimulationRandom.derive(seed, "starvation");
         // Small buffers suffice only for subscribers that keep up, which starved ones do not.
-        return cpu.nextInt(3) > 0 || plan.has(Feature.SMALL_BUFFERS)
-                ? plan
-                : plan.fault(Kind.STARVE, drawTime(plan, cpu), cpu.nextLong(30_000), drawHosts(members, cpu));
+        return withMostlyDefaults(
+                cpu.nextInt(3) > 0 || plan.has(Feature.SMALL_BUFFERS)
+                        ? plan
+                        : plan.fault(Kind.STARVE, drawTime(plan, cpu), cpu.nextLong(30_000), drawHosts(members, cpu)));
+    }
+
+    /** Decides on the voters and the seeds after the faults, so that the known seeds keep theirs. */
+    private static Plan withMostlyDefaults(Plan plan) {
+        SimulationRandom random = SimulationRandom.derive(plan.seed(), "defaults");
+        Set<Feature> features = EnumSet.noneOf(Feature.class);
+        features.addAll(plan.features());
+        if (random.nextBoolean()) {
+            features.remove(Feature.EXPECTED_MEMBERS);
+        }
+        if (!features.contains(Feature.EXPECTED_MEMBERS)) {
+            if (random.nextInt(4) > 0) {
+                features.remove(Feature.ONE_SEED);
+                features.add(Feature.CHANGING_SEEDS);
+            }
+            if (plan.has(Feature.LEASES) && random.nextInt(5) == 0) {
+                features.add(Feature.LEASES_OF_ALL);
+            }
+        }
+        return new Plan(plan.seed(), plan.members(), List.copyOf(features), plan.faults());
     }
 
     /** A third of the faults closely follow the start or the end of another, to hit joins, leaves and heals. */
@@ -107,9 +128,10 @@ final class PlanGenerator {
             at += drawInterval(kind, duration, random);
         }
         // A member that stays away makes the others do without their seed, or without a spare vote.
-        return random.nextInt(6) > 0 && !plan.has(Feature.ONE_SEED)
-                ? plan
-                : plan.fault(Kind.KILL, random.nextLong(at / 2), at / 4, 0);
+        return withMostlyDefaults(
+                random.nextInt(6) > 0 && !plan.has(Feature.ONE_SEED)
+                        ? plan
+                        : plan.fault(Kind.KILL, random.nextLong(at / 2), at / 4, 0));
     }
 
     private static Set<Feature> drawFeatures(Feature workload, SimulationRandom random) {
@@ -132,9 +154,6 @@ final class PlanGenerator {
             if (random.nextInt(4) == 0) {
                 features.add(setting);
             }
-        }
-        if (features.contains(Feature.CONFIRMED_WRITES) || features.contains(Feature.ATOMIC_MAPS)) {
-            features.add(Feature.EXPECTED_MEMBERS);
         }
         return features;
     }

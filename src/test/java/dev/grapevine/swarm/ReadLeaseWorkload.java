@@ -3,7 +3,6 @@ package dev.grapevine.swarm;
 import static dev.grapevine.swarm.Audit.unless;
 
 import dev.grapevine.faultcost.Figure.Column;
-import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.simulation.SimulationRandom;
 import dev.grapevine.swarm.Audit.Waiver;
 import java.util.List;
@@ -70,7 +69,8 @@ abstract class ReadLeaseWorkload extends Workload {
     /** A seed that starts while no other is in reach can be ready before some members have dialled it again. */
     final boolean mayAwaitDial(Instance one, Instance other, long time) {
         long start = Math.max(one.startedAt, other.startedAt);
-        return time < start + 2 * Timeline.TRANSFER
+        return !plan.has(Feature.CHANGING_SEEDS)
+                && time < start + 2 * Timeline.TRANSFER
                 && timeline.instances.stream()
                         .noneMatch(seed -> seed.host < (plan.has(Feature.ONE_SEED) ? 1 : 2)
                                 && seed.served(start - Timeline.TRANSFER, start)
@@ -78,46 +78,15 @@ abstract class ReadLeaseWorkload extends Workload {
                                 && timeline.wereConnected(seed, other, start, start));
     }
 
-    /** Returns how many members a read needs in any case. */
-    final int minMembers() {
-        return plan.has(Feature.EXPECTED_MEMBERS) && plan.members() > 2 ? plan.members() / 2 + 1 : 1;
-    }
-
-    /** Subscribes to a call that begins with a read under a lease. */
-    final void callRead(Instance reader, String name, Mono<?> read) {
+    final Waiver unlessStarting(Instance reader) {
         long began = now();
-        call(
-                reader,
-                name,
-                PROMPT,
-                read,
-                unless("it was starting", () -> reader.readyAt > began),
-                unless(
-                        "too few of the expected members ran",
-                        () -> minMembers() > 1 && timeline.servingSince(began).size() < minMembers()));
+        return unless("it was starting", () -> reader.readyAt > began);
     }
 
-    /**
-     * A read asks half of the members, and at least one other. It can miss a write only if so many lack it, because they
-     * were cut off from the writer or have lost all who have it.
-     */
-    final Waiver unlessCutOff(Instance reader, long began, Copies write) {
-        return unless("a quorum was cut off from the write", () -> {
-            if (write.isHeldBy(reader, began)) {
-                return false;
-            }
-            int lacking = 0;
-            int members = 0;
-            for (Instance other : timeline.instances) {
-                if (other.exitedAt >= began - ReadLease.LENGTH.toMillis() && !write.isHeldBy(other, began)) {
-                    lacking++;
-                    members++;
-                } else if (other.isRunning() && !mayHaveLost(reader, other, began)) {
-                    members++;
-                }
-            }
-            return lacking >= Math.max(minMembers(), Math.min(members, Math.max(2, (members + 1) / 2)));
-        });
+    /** No exception to majorities takes a write from an instance that has it. */
+    final Waiver unlessRefounded(Instance reader, long began, Copies write) {
+        Waiver refounded = run.voters.unlessRefoundedSince(write.at - Timeline.TRANSFER);
+        return unless(refounded.reason(), () -> refounded.applies().getAsBoolean() && !write.isHeldBy(reader, began));
     }
 
     /** Returns whether an instance may have declared another dead, or not have met it. Its own pause removes nobody. */

@@ -4,8 +4,10 @@ import static dev.grapevine.spring.session.SimulatedRepository.PRINCIPAL;
 import static dev.grapevine.spring.session.SimulatedRepository.changeId;
 import static dev.grapevine.spring.session.SimulatedRepository.id;
 
+import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.simulation.SimulationRandom;
 import dev.grapevine.spring.session.SimulatedRepository;
+import dev.grapevine.swarm.Audit.Waiver;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -118,7 +120,7 @@ final class SessionWorkload extends ReadLeaseWorkload {
                 changed(visit, random);
             });
         });
-        call(instance, "a login", PROMPT, sessions.save(session).then(login));
+        callSessions(instance, "a login", sessions.save(session).then(login));
     }
 
     private Mono<?> update(Instance instance, Visit visit, Session session, SimulationRandom random) {
@@ -240,7 +242,7 @@ final class SessionWorkload extends ReadLeaseWorkload {
                         expect("a user's sessions are found", isListed, reader, began, visit.login);
                     }
                 });
-        callRead(reader, "a session's request", search);
+        callSessions(reader, "a session's request", search);
     }
 
     private void request(Instance reader, Visit visit, int generation, Function<Session, Mono<?>> handler) {
@@ -265,7 +267,7 @@ final class SessionWorkload extends ReadLeaseWorkload {
                         }
                     }
                 });
-        callRead(reader, "a session's request", found.flatMap(handler));
+        callSessions(reader, "a session's request", found.flatMap(handler));
     }
 
     private void expect(String promise, boolean holds, Instance reader, long began, Copies write) {
@@ -273,7 +275,48 @@ final class SessionWorkload extends ReadLeaseWorkload {
                 promise,
                 holds,
                 () -> reader + " from " + began + " to " + now() + " missed " + write,
+                unlessRefounded(reader, began, write),
                 unlessCutOff(reader, began, write));
+    }
+
+    /**
+     * With fewer than three voters, or if the absent ones have ended, a read asks half of the members, and at least one
+     * other. It can miss a write if so many lack it, because they were cut off from the writer or have lost all who have it.
+     */
+    private Waiver unlessCutOff(Instance reader, long began, Copies write) {
+        return Audit.unless("no majority was needed, and a quorum was cut off from the write", () -> {
+            boolean isLenient =
+                    run.voters.mayBeLenientSince(reader, began) || run.voters.mayBeLenientSince(write.writer, write.at);
+            if (!isLenient || write.isHeldBy(reader, began)) {
+                return false;
+            }
+            int lacking = 0;
+            int members = 0;
+            for (Instance other : timeline.instances) {
+                if (other.exitedAt >= began - ReadLease.LENGTH.toMillis() && !write.isHeldBy(other, began)) {
+                    lacking++;
+                    members++;
+                } else if (other.isRunning() && !mayHaveLost(reader, other, began)) {
+                    members++;
+                }
+            }
+            return lacking >= Math.min(members, Math.max(2, (members + 1) / 2));
+        });
+    }
+
+    /** With three or more voters, sessions need a majority. */
+    private void callSessions(Instance caller, String name, Mono<?> call) {
+        long began = now();
+        Waiver minority = run.voters.unlessMinoritySince(began);
+        call(
+                caller,
+                name,
+                PROMPT,
+                call,
+                unlessStarting(caller),
+                Audit.unless(
+                        minority.reason(),
+                        () -> run.voters.size(began) > 2 && minority.applies().getAsBoolean()));
     }
 
     private void onEvent(Instance instance, int number, String event) {

@@ -55,7 +55,7 @@ class SwarmRegressionTest {
 
     @Test
     void theOnlySeedHasTheClustersStateWhenItIsReadyAgain() {
-        verify(plan(1L, 3, MAPS, LEASES, ONE_SEED).fault(STOP, 10000, 5000, 0));
+        verify(plan(1L, 3, MAPS, LEASES, Feature.LEASES_OF_ALL, ONE_SEED).fault(STOP, 10000, 5000, 0));
     }
 
     @Test
@@ -78,12 +78,13 @@ class SwarmRegressionTest {
 
     @Test
     void requestsAndLocksWorkOverARelayBetweenZones() {
-        verify(plan(1L, 6, TOPICS, REQUESTS, LEASES, ZONES).fault(REJECT_PAIR, 8000, 20000, 2));
+        verify(plan(1L, 6, TOPICS, REQUESTS, LEASES, Feature.LEASES_OF_ALL, ZONES)
+                .fault(REJECT_PAIR, 8000, 20000, 2));
     }
 
     @Test
     void oneOfTwoLeadersWithEqualTokensResignsAfterAPartition() {
-        verify(plan(1926L, 2, LEASES).fault(REJECT, 4553, 10000, 1));
+        verify(plan(1926L, 2, LEASES, Feature.LEASES_OF_ALL).fault(REJECT, 4553, 10000, 1));
     }
 
     @Test
@@ -167,7 +168,7 @@ class SwarmRegressionTest {
 
     @Test
     void aReplyToAHelloThatALossyLinkDelaysHidesNoMessageOfTheReadersLifetime() {
-        verify(plan(174L, 2, TOPICS, LEASES, ONE_SEED, STORAGE)
+        verify(plan(174L, 2, TOPICS, LEASES, Feature.LEASES_OF_ALL, ONE_SEED, STORAGE)
                 .fault(REJECT_PAIR, 8728, 33816, 0)
                 .fault(LOSSY_LINK, 14261, 37767, 1)
                 .fault(KILL, 4108, 10388, 1)
@@ -176,7 +177,7 @@ class SwarmRegressionTest {
 
     @Test
     void aDialToAMemberThatIsKilledMeanwhileFailsPromptly() {
-        verify(plan(970803L, 3, LEASES, SYNC_ALWAYS, OLD_CLUSTER)
+        verify(plan(970803L, 3, LEASES, Feature.LEASES_OF_ALL, SYNC_ALWAYS, OLD_CLUSTER)
                 .fault(POWER_CUT, 12155, 7144, 2)
                 .fault(REJECT, 25119, 1512, 2, 0, 1)
                 .fault(SLOW_CLOCK, 27786, 20615, 2)
@@ -324,6 +325,13 @@ class SwarmRegressionTest {
                 .fault(LEAVE_AND_STOP, 236099, 1024, JOINER, 0, 1, 2)
                 .fault(STOP, 236100, 500, 2)
                 .fault(ONE_WAY, 238057, 5430, HOLDER, 0));
+    }
+
+    @Test
+    void aMemberThatHasReachedNoSeedFoundsNoVoterSetWhileItStops() {
+        verify(plan(1L, 3, ONE_SEED, Feature.ATOMIC_MAPS, Feature.BUSY)
+                .fault(KILL, 8000, 30000, 0)
+                .fault(SCALE_OUT, 12000, 3000, 0));
     }
 
     private static void verify(Plan plan) {

@@ -8,7 +8,6 @@ import static dev.grapevine.swarm.Feature.LEASES;
 import static dev.grapevine.swarm.Feature.LOW_MAX_PEERS;
 import static dev.grapevine.swarm.Feature.MAPS;
 import static dev.grapevine.swarm.Feature.OLD_CLUSTER;
-import static dev.grapevine.swarm.Feature.ONE_SEED;
 import static dev.grapevine.swarm.Feature.REQUESTS;
 import static dev.grapevine.swarm.Feature.STORAGE;
 import static dev.grapevine.swarm.Feature.SYNC_ALWAYS;
@@ -52,6 +51,7 @@ final class SwarmRun {
     /** A defect for the checkers to find: readers use their leases for this much longer than writers assume. */
     Duration leaseExcess = Duration.ZERO;
 
+    private final SeedModel seeds;
     private final List<Workload> workloads = new ArrayList<>();
     private final Sinks.Many<Long> bursts = Sinks.many().multicast().directBestEffort();
     private final Sinks.Many<Target> targets = Sinks.many().multicast().directBestEffort();
@@ -63,9 +63,11 @@ final class SwarmRun {
         cluster = startCluster();
         timeline = new Timeline(cluster, plan);
         clocks = new Clocks(cluster, plan);
-        voters = new VoterModel(plan, timeline);
-        contacts = new ContactModel(timeline, seedMembers());
-        Flux.interval(Duration.ofMillis(250), cluster.scheduler()).subscribe(tick -> sample(), this::fail);
+        seeds = new SeedModel(plan, timeline);
+        voters = new VoterModel(plan, timeline, seeds);
+        contacts = new ContactModel(timeline, SeedModel.hosts(plan));
+        Flux.interval(Duration.ofMillis(VoterModel.SAMPLE), cluster.scheduler())
+                .subscribe(tick -> sample(), this::fail);
         workloads.add(new MembershipWorkload(this));
         use(plan.has(TOPICS) || plan.has(BACKPRESSURE), TopicWorkload::new);
         use(plan.has(MAPS), MapWorkload::new);
@@ -76,12 +78,12 @@ final class SwarmRun {
         use(plan.has(Feature.LATEST_READS), LatestReadWorkload::new);
         use(plan.has(Feature.HIBERNATE_CACHE), HibernateWorkload::new);
         use(plan.has(Feature.RATE_LIMITS), RateLimitWorkload::new);
-        use(plan.has(Feature.CONFIRMED_WRITES) && plan.has(EXPECTED_MEMBERS), ConfirmedWriteWorkload::new);
+        use(plan.has(Feature.CONFIRMED_WRITES), ConfirmedWriteWorkload::new);
         use(plan.has(Feature.CAUSAL_TOPICS), CausalTopicWorkload::new);
         use(plan.has(Feature.BROWSER_STREAMS), BrowserStreamWorkload::new);
         use(plan.has(Feature.SESSIONS), SessionWorkload::new);
         use(plan.has(Feature.SPRING_CACHES), SpringCacheWorkload::new);
-        use(plan.has(Feature.ATOMIC_MAPS) && plan.has(EXPECTED_MEMBERS), AtomicMapWorkload::new);
+        use(plan.has(Feature.ATOMIC_MAPS), AtomicMapWorkload::new);
     }
 
     private void use(boolean isUsed, Function<SwarmRun, Workload> workload) {
@@ -94,9 +96,13 @@ final class SwarmRun {
         SimulatedClusterBuilder builder = SimulatedCluster.builder()
                 .members(plan.members() + 1)
                 .seed(plan.seed())
-                .seedMembers(seedMembers())
                 .latency(Duration.ofMillis(1), Duration.ofMillis(2))
                 .clockSkew(Duration.ofMillis(clockSkew()));
+        if (plan.has(Feature.CHANGING_SEEDS)) {
+            builder.seedProviders(host -> () -> Mono.fromSupplier(() -> seeds.addresses()));
+        } else {
+            builder.seedMembers(SeedModel.hosts(plan));
+        }
         if (plan.has(EXPECTED_MEMBERS)) {
             builder.expectedMembers(plan.members());
         }
@@ -127,10 +133,6 @@ final class SwarmRun {
             started.restart(0);
         }
         return started;
-    }
-
-    private int seedMembers() {
-        return plan.has(ONE_SEED) ? 1 : Math.min(plan.members(), 2 + (int) (plan.seed() % 2));
     }
 
     long clockSkew() {

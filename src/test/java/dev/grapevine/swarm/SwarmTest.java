@@ -69,6 +69,17 @@ class SwarmTest {
         }
     }
 
+    @Test
+    void mostPlansRunOnDefaultsWithSeedsThatChange() {
+        for (LongFunction<Plan> generator : List.<LongFunction<Plan>>of(PlanGenerator::mixed, PlanGenerator::aimed)) {
+            assertThat(LongStream.rangeClosed(1, 1_000).mapToObj(generator))
+                    .filteredOn(plan -> plan.has(Feature.CHANGING_SEEDS)
+                            && !plan.has(Feature.EXPECTED_MEMBERS)
+                            && !plan.has(Feature.LEASES_OF_ALL))
+                    .hasSizeGreaterThan(500);
+        }
+    }
+
     private void verify(int seeds, LongFunction<Plan> generator) {
         Seeds.run("SwarmTest", FIRST_SEED, seeds, seed -> {
             Plan plan = generator.apply(seed);
@@ -95,8 +106,9 @@ class SwarmTest {
 
     @Test
     void aPartitionThatThePlanOmitsBreaksThePromisesOfEachFeature() {
-        SwarmRun run = new SwarmRun(plan(1, 2, TOPICS, MAPS, REQUESTS, JOBS, LEASES, Feature.RATE_LIMITS)
-                .fault(PAUSE, 40_000, 0, 0));
+        SwarmRun run = new SwarmRun(
+                plan(1, 2, TOPICS, MAPS, REQUESTS, JOBS, LEASES, Feature.LEASES_OF_ALL, Feature.RATE_LIMITS)
+                        .fault(PAUSE, 40_000, 0, 0));
         run.cluster.play(
                 new FaultSchedule().at(Duration.ofSeconds(5), faults -> faults.partition(Set.of(0), Set.of(1))));
 

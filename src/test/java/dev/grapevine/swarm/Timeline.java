@@ -84,6 +84,13 @@ final class Timeline {
         return during(now(), now()).noneMatch(outage -> outage.to() > now() && outage.separates(one, other));
     }
 
+    /** Returns whether a firewall resets the connections between two instances at this moment. */
+    boolean refuses(Instance one, Instance other) {
+        return during(now(), now())
+                .anyMatch(
+                        outage -> outage.refusesConnections() && outage.to() >= now() && outage.separates(one, other));
+    }
+
     /** Returns whether no fault has struck an instance since a time. Of a partition, the larger side is healthy. */
     boolean isHealthy(Instance instance, long from) {
         return !instance.wasKilled && !wasStruck(instance, from, now());

@@ -12,20 +12,31 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class VoterModel {
 
+    /** The time between two samples. */
+    static final long SAMPLE = 250;
+
     private final Plan plan;
     private final Timeline timeline;
+    private final SlotModel slots;
 
     /** The instances that have had time to sync with a majority, and since when. */
     private final Map<Instance, Long> voters = new HashMap<>();
 
+    /** When each instance may last have known of fewer than three voters, or have seen the absent ones end. */
+    private final Map<Instance, Long> lenientAt = new HashMap<>();
+
+    private long sampledAt;
     private long allVotedAt;
-    private long refoundedAt = -1;
+    private long refoundedAt = -Instance.NEVER;
+    private String exception = "";
+    private long allLostAt = -Instance.NEVER;
     private long spareLostAt = -Instance.NEVER;
     private boolean mayNeedOperator;
 
-    VoterModel(Plan plan, Timeline timeline) {
+    VoterModel(Plan plan, Timeline timeline, SeedModel seeds) {
         this.plan = plan;
         this.timeline = timeline;
+        slots = new SlotModel(timeline, seeds);
     }
 
     /** Call it several times a second, and when an instance starts. */
@@ -34,8 +45,17 @@ final class VoterModel {
         List<Instance> present = timeline.present();
         for (Instance instance : timeline.servingSince(now - Timeline.TRANSFER)) {
             if (!voters.containsKey(instance) && hasSynced(instance, present)) {
+                // Without a majority to admit them, the members must also be as many as the slots.
+                mayNeedOperator |= plan.isSelfSizing() && !isAdmitted(instance) && present.size() < size(now);
                 voters.put(instance, now);
             }
+        }
+        if (plan.isSelfSizing()) {
+            slots.sample(this);
+            present.stream()
+                    .filter(voter -> votes(voter) && slots.mayBeRetired(voter, this))
+                    .toList()
+                    .forEach(voters::remove);
         }
         if (present.size() >= plan.members() && voters.keySet().containsAll(present)) {
             allVotedAt = now;
@@ -44,11 +64,23 @@ final class VoterModel {
         boolean hasLostVoter = timeline.hasLostMemberSince(allVotedAt) || !timeline.isConnectedSince(now);
         boolean hasNewcomer =
                 present.stream().anyMatch(instance -> instance.startedAt > 0 && !hasClusterState(instance));
-        boolean mayBeOutvoted = plan.has(Feature.EXPECTED_MEMBERS) && hasLostVoter && 2 * keepers <= plan.members();
-        if (hasNewcomer && (keepers == 0 || mayBeOutvoted)) {
-            refoundedAt = now;
+        if (hasNewcomer && keepers == 0) {
+            allLostAt = now;
         }
-        // Only the spare host does not return, so only its vote can stay lost.
+        if (plan.isSelfSizing()) {
+            sampleExceptions(present);
+            sampleLeniency();
+        } else {
+            if (hasNewcomer && (keepers == 0 || (hasLostVoter && 2 * keepers <= plan.members()))) {
+                refound("a majority started without the others");
+            }
+            sampleSpare(present);
+        }
+    }
+
+    /** Only the spare host does not return, so only its vote can stay lost. */
+    private void sampleSpare(List<Instance> present) {
+        long now = timeline.now();
         boolean lacksMajority = 2 * healthyVoters(now) <= plan.members() + 1;
         for (Instance spare : timeline.instances) {
             if (spare.host == plan.members() && spare.leftAt <= now && spare.exitedAt >= now - Timeline.TRANSFER) {
@@ -59,14 +91,78 @@ final class VoterModel {
                 && 2 * present.stream().filter(voters::containsKey).count() <= plan.members() + 1;
     }
 
+    private void sampleExceptions(List<Instance> present) {
+        List<Instance> newcomers =
+                present.stream().filter(instance -> !hasClusterState(instance)).toList();
+        List<Instance> keepers = present.stream().filter(this::hasClusterState).toList();
+        List<Instance> dead = slots.holders(
+                holder -> !holder.isRunning() && keepers.stream().noneMatch(keeper -> keeper.host == holder.host));
+        // Voters that can return with their directories are awaited, unless new members replace them.
+        boolean mayGoOn = !newcomers.isEmpty() || !plan.has(Feature.STORAGE);
+        if (slots.mayResetHalves(this)) {
+            refound("a firewall reset the connections between equal halves");
+        } else if (mayGoOn
+                && dead.stream().mapToInt(holder -> holder.host).distinct().count() > keepers.size()) {
+            refound("the only holders of the latest values may have died");
+        } else if (newcomers.stream().anyMatch(newcomer -> slots.mayFoundBesideOthers(newcomer, this))) {
+            refound("the seeds of a new instance did not show the running voters");
+        }
+    }
+
+    private void refound(String reason) {
+        refoundedAt = timeline.now();
+        exception = reason;
+    }
+
+    /** An instance that is cut off keeps the voter set that it knew. */
+    private void sampleLeniency() {
+        List<Instance> running = slots.holders(Instance::isRunning);
+        List<Instance> staying = running.stream().filter(this::stays).toList();
+        for (Instance instance : running) {
+            boolean isInformed = staying.stream().anyMatch(voter -> timeline.hasRoute(instance, voter));
+            boolean wasLenient = lenientAt.getOrDefault(instance, Instance.NEVER) >= sampledAt;
+            if ((isInformed ? staying.size() < 3 || (wasLenient && !votes(instance)) : wasLenient)
+                    || running.stream().anyMatch(other -> timeline.refuses(instance, other))) {
+                lenientAt.put(instance, timeline.now());
+            }
+        }
+        sampledAt = timeline.now();
+    }
+
+    boolean votes(Instance instance) {
+        return voters.containsKey(instance);
+    }
+
+    boolean stays(Instance instance) {
+        return votes(instance) && instance.leftAt > timeline.now();
+    }
+
+    /** Returns whether the sessions of an instance may have done without a majority since a time. */
+    boolean mayBeLenientSince(Instance instance, long from) {
+        return plan.isSelfSizing()
+                ? lenientAt.getOrDefault(instance, Instance.NEVER) >= from - SAMPLE
+                : plan.members() < 3;
+    }
+
+    /** Returns the most voters that there can have been since a time. */
+    long size(long from) {
+        return plan.isSelfSizing() ? slots.size(from) : timeline.size(from);
+    }
+
     /** A new member syncs with a majority of the voters, or else with as many members as the cluster had. */
     private boolean hasSynced(Instance instance, List<Instance> present) {
-        long now = timeline.now();
-        List<Instance> peers = timeline.servingSince(now - Timeline.TRANSFER).stream()
-                .filter(peer -> timeline.wereConnected(instance, peer, now - Timeline.TRANSFER, now))
+        return peers(instance).size() >= Math.max(present.size(), plan.members()) || isAdmitted(instance);
+    }
+
+    private boolean isAdmitted(Instance instance) {
+        return 2 * peers(instance).stream().filter(this::votes).count() > size(timeline.now());
+    }
+
+    private List<Instance> peers(Instance instance) {
+        long since = timeline.now() - Timeline.TRANSFER;
+        return timeline.servingSince(since).stream()
+                .filter(peer -> timeline.wereConnected(instance, peer, since, timeline.now()))
                 .toList();
-        return peers.size() >= Math.max(present.size(), plan.members())
-                || 2 * peers.stream().filter(voters::containsKey).count() > timeline.size(now);
     }
 
     private boolean hasClusterState(Instance instance) {
@@ -76,7 +172,7 @@ final class VoterModel {
                         .isPresent();
     }
 
-    private long healthyVoters(long since) {
+    long healthyVoters(long since) {
         return timeline.servingSince(since).stream()
                 .filter(instance -> voters.getOrDefault(instance, Instance.NEVER) <= since)
                 .filter(instance -> timeline.isHealthy(instance, since))
@@ -89,33 +185,31 @@ final class VoterModel {
 
     Waiver unlessRefoundedSince(long from) {
         return unless(
-                plan.has(Feature.EXPECTED_MEMBERS)
-                        ? "a majority started without the others"
-                        : "no member kept the state",
-                () -> mayBeRefoundedSince(from));
+                mayBeRefoundedSince(from) ? exception : "an exception to majorities", () -> mayBeRefoundedSince(from));
     }
 
-    /** For a call that begins now. */
-    Waiver unlessMinority() {
-        return unlessMinoritySince(timeline.now());
+    boolean mayHaveLostAllSince(long from) {
+        return allLostAt >= from;
     }
 
     Waiver unlessMinoritySince(long from) {
-        return unless(
-                "too few voters",
-                () -> plan.has(Feature.EXPECTED_MEMBERS)
-                        ? 2 * healthyVoters(from) <= timeline.size(from) || mayNeedOperator
-                        : timeline.servingSince(from).isEmpty());
+        return unless("too few voters", () -> 2 * healthyVoters(from) <= size(from) || mayNeedOperator);
     }
 
     Waiver unlessOperatorIsNeeded() {
-        return unless("an operator had to retire lost voters", () -> mayNeedOperator);
+        return unless(
+                "an operator had to retire lost voters",
+                () -> mayNeedOperator
+                        || (plan.isSelfSizing() && 2 * healthyVoters(timeline.now()) <= size(timeline.now())));
     }
 
     /** Records that the cluster has a majority again, with or without the operator's help. */
     void majorityRestored(boolean byRetirement) {
         mayNeedOperator = false;
+        slots.retireEnded();
         spareLostAt = -Instance.NEVER;
-        refoundedAt = byRetirement ? timeline.now() : refoundedAt;
+        if (byRetirement) {
+            refound("an operator retired voters");
+        }
     }
 }

@@ -65,6 +65,16 @@ abstract class Workload {
         subscribe(caller, name, limit, call, end -> Stream.concat(Stream.of(unhealthy), Stream.of(waivers)));
     }
 
+    /** Subscribes to a call that needs a majority of the voters. Those can be fewer than a majority of the instances. */
+    final void callMajority(Instance caller, String name, long limit, Mono<?> call, Waiver... waivers) {
+        long began = now();
+        Waiver unhealthy = plan.isSelfSizing()
+                ? Audit.unless("its caller was struck", () -> !timeline.isHealthy(caller, began))
+                : timeline.unlessUnhealthy(began, caller);
+        Waiver minority = run.voters.unlessMinoritySince(began);
+        subscribe(caller, name, limit, call, end -> Stream.concat(Stream.of(unhealthy, minority), Stream.of(waivers)));
+    }
+
     /** Subscribes to a call that needs no other member, or gives up on them. It must succeed on a minority side too. */
     final void callLocal(Instance caller, String name, long limit, Mono<?> call) {
         long began = now();
