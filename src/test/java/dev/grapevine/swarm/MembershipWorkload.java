@@ -146,7 +146,10 @@ final class MembershipWorkload extends Workload {
                     "all know the latest metadata",
                     serving.stream().allMatch(reader -> revision(reader, instance) == revision(instance, instance)),
                     instance::toString);
-            verifyMajority(instance);
+            // A first use may need an operator after lost disks, because nobody has retired their voters.
+            if (plan.usesMajority() || !plan.has(Feature.STORAGE)) {
+                verifyMajority(instance);
+            }
         }
     }
 

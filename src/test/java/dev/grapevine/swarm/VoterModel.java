@@ -110,7 +110,7 @@ final class VoterModel {
     }
 
     private void refound(String reason) {
-        refoundedAt = timeline.now();
+        refoundedAt = timeline.now() + SAMPLE; // the cause may last until the next sample
         exception = reason;
     }
 
