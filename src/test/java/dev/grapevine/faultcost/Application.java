@@ -14,6 +14,8 @@ import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.RequestService;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import reactor.core.publisher.Mono;
 
@@ -21,6 +23,12 @@ import reactor.core.publisher.Mono;
 @NullMarked
 final class Application {
 
+    /** The rows of older releases were recorded without atomic maps, whose calls would change their other figures. */
+    static final List<Column> CALLS = Stream.of(Column.values())
+            .filter(column -> column.isCall() && (column != Column.ATOMIC_MAPS || Release.TRACKS_VOTERS))
+            .toList();
+
+    private final Grapevine node;
     private final CallLog log;
     private final Topic<String> events;
     private final ReplicatedMap<String, String> settings;
@@ -31,6 +39,7 @@ final class Application {
     private final RateLimiter limiter;
 
     Application(int member, Grapevine node, Replicas leaseRule, CallLog log) {
+        this.node = node;
         this.log = log;
         events = node.topic("events", Codecs.utf8());
         settings = node.map("settings", Codecs.utf8());
@@ -58,6 +67,7 @@ final class Application {
             case REQUESTS -> prices.with(CallOptions.defaults().withKey(id)).request(id);
             case JOBS -> mails.enqueue(id);
             case LOCKS -> leases.run(id, Duration.ofSeconds(5), lease -> Mono.just(id));
+            case ATOMIC_MAPS -> node.atomicMap("stock", Codecs.utf8()).update(id, absent -> "value");
             case LIMITER -> limiter.tryAcquire(id);
             default -> throw new IllegalArgumentException(column + " is no call");
         };

@@ -79,7 +79,7 @@ final class CostTable {
                     .results()
                     .map(MatchResult::group)
                     .toList();
-            if (column.isCall()) {
+            if (column.isCall() && !numbers.isEmpty()) {
                 figures.put(new Figure(column, Measure.FAILED), 0L);
             }
             for (int i = 0; i < numbers.size(); i++) {

@@ -27,10 +27,10 @@ class CostTableTest {
 
             ## 3 members
 
-            | Fault | Version | messages | writes | read-your-writes | requests | jobs | locks | limiter | removal | next removal | job restart |
-            |---|---|---|---|---|---|---|---|---|---|---|---|
-            | one is killed | 1.0.0 | 1000 / 100, 4 failed | 1 / 1 | 1 / 1 | 1 / 1 | 1 / 1 | 2 / 1 | 1 / 1 | 50 | 6000 | 6000 |
-            | one is killed | main | 1000 / 100, 4 failed | 1 / 1 | 1 / 1 | 1 / 1 | 1 / 1 | 2000 / 1 | 1 / 1 | 50 | 6000 | 6000 |
+            | Fault | Version | messages | writes | read-your-writes | requests | jobs | locks | atomic maps | limiter | removal | next removal | job restart |
+            |---|---|---|---|---|---|---|---|---|---|---|---|---|
+            | one is killed | 1.0.0 | 1000 / 100, 4 failed | 1 / 1 | 1 / 1 | 1 / 1 | 1 / 1 | 2 / 1 | | 1 / 1 | 50 | 6000 | 6000 |
+            | one is killed | main | 1000 / 100, 4 failed | 1 / 1 | 1 / 1 | 1 / 1 | 1 / 1 | 2000 / 1 | 100 / 1 | 1 / 1 | 50 | 6000 | 6000 |
             """;
 
     private final CostTable table = CostTable.read();
@@ -48,6 +48,7 @@ class CostTableTest {
         "MESSAGES, FAILED, 8",
         "WRITES, FAILED, 2",
         "JOB_RESTART, SLOWEST, 9500",
+        "ATOMIC_MAPS, SLOWEST, 650", // no release has the figure
         "LOCKS, SLOWEST, 3500" // by its reason, relative to the recorded figure
     })
     void aFigureMayBeHalfWorsePlusItsAllowance(Column column, Measure measure, long limit) {

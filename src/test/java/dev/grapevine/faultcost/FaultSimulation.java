@@ -19,7 +19,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
@@ -50,8 +49,7 @@ final class FaultSimulation {
     private final TreeSet<Integer> healthy = new TreeSet<>();
     private final Map<Figure, Long> figures = new HashMap<>();
     private final List<Duration> jobStarts = new ArrayList<>();
-    private List<Column> load =
-            Stream.of(Column.values()).filter(Column::isCall).toList();
+    private List<Column> load = Application.CALLS;
     private boolean isTiming;
     private int calls;
 

@@ -13,6 +13,7 @@ public record Figure(Column column, Measure measure) {
         REQUESTS("requests"),
         JOBS("jobs"),
         LOCKS("locks"),
+        ATOMIC_MAPS("atomic maps"),
         LIMITER("limiter"),
         REMOVAL("removal"),
         NEXT_REMOVAL("next removal"),

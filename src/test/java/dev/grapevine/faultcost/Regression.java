@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /** A figure that is more than half worse than on a baseline version, beyond its allowance. */
@@ -28,12 +29,20 @@ record Regression(Scenario scenario, Figure figure, long value, String baseline,
                 .toList();
     }
 
-    /** A reason explains the recorded figure, and not one that has become worse again. */
+    /**
+     * A reason explains the recorded figure, and not one that has become worse again. The recorded figure is also the
+     * baseline of one that no release has.
+     */
     static List<Regression> unexplained(CostTable table, Scenario scenario, Map<Figure, Long> figures) {
-        List<Figure> worseThanRecorded = against(CostTable.MAIN, table, scenario, figures).stream()
-                .map(Regression::figure)
-                .toList();
-        return againstReleases(table, scenario, figures).stream()
+        List<Regression> sinceRecording = against(CostTable.MAIN, table, scenario, figures);
+        List<Figure> worseThanRecorded =
+                sinceRecording.stream().map(Regression::figure).toList();
+        Stream<Regression> ofNewFigures = sinceRecording.stream()
+                .filter(regression -> table.versions(scenario).values().stream()
+                                .filter(row -> row.containsKey(regression.figure))
+                                .count()
+                        == 1);
+        return Stream.concat(againstReleases(table, scenario, figures).stream(), ofNewFigures)
                 .filter(regression -> worseThanRecorded.contains(regression.figure)
                         || table.reasons().stream().noneMatch(reason -> reason.explains(regression)))
                 .toList();

@@ -7,7 +7,7 @@ import dev.grapevine.simulation.SimulatedClusterBuilder;
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
-/** The clusters of the table, with the settings that the manual gives for their size. */
+/** The clusters of the table, on defaults. Older releases get the settings that their manual gave for the size. */
 @NullMarked
 enum Topology {
     TWO("2 members", 2, 7),
@@ -33,7 +33,7 @@ enum Topology {
         if (this == PARTIAL_VIEW) {
             builder.settings(NodeSettings.defaults().withOverlay(overlay -> overlay.withMaxPeers(24)));
         }
-        return (this == TWO ? builder : builder.expectedMembers(members)).start();
+        return (Release.TRACKS_VOTERS || this == TWO ? builder : builder.expectedMembers(members)).start();
     }
 
     /** The time between two calls of a kind. It is no multiple of the protocols' intervals, so calls meet all phases. */
@@ -42,6 +42,6 @@ enum Topology {
     }
 
     Replicas leaseRule() {
-        return this == TWO ? Replicas.all() : Replicas.majority();
+        return Release.TRACKS_VOTERS || this != TWO ? Replicas.majority() : Replicas.all();
     }
 }
