@@ -105,19 +105,15 @@ class DefaultMajorityTest {
 
     @Test
     void aRetiredMemberThatResumesWhileItsPeerLeavesFirstCatchesUp() {
-        NumberedCluster at = NumberedCluster.listed(2);
+        NumberedCluster at = NumberedCluster.fixed(2, 2);
         int older = at.byAge(0);
-        at.cluster.faults().latency(Duration.ofMillis(20), Duration.ZERO);
         at.cluster.stall(1 - older, Duration.ofSeconds(25));
         at.pass(20);
         assertThat(at.counts(older)).isTrue();
         at.node(older).leave().subscribe();
-        Mono<?> alone = at.node(1 - older)
-                .views()
-                .filter(members -> members.size() == 1)
-                .next();
-
-        at.cluster.await(alone, Duration.ofSeconds(10));
+        at.pass(4);
+        at.cluster.faults().thinLink(1 - older, 20_000); // the leave overtakes the state
+        at.cluster.runUntil(() -> at.node(1 - older).members().size() == 1, Duration.ofSeconds(10));
 
         assertThat(at.counts(1 - older)).isTrue();
     }
