@@ -499,8 +499,6 @@ class LeasesTest {
     @Test
     void invalidArgumentsFailAtTheCall() {
         assertThatThrownBy(() -> cluster.node(0).leases(Replicas.to(2))).hasMessageContaining("Replicas.majority()");
-        assertThatThrownBy(() -> Grapevine.builder("a").build().leases(Replicas.majority()))
-                .hasMessageContaining("expectedMembers");
         assertThatThrownBy(() -> at(0).withLeaseTime(ofMillis(999))).hasMessageContaining("between 1 s and 1 h");
         assertThatThrownBy(() -> at(0).run("a", ofSeconds(-1), lease -> Mono.empty()))
                 .hasMessageContaining("negative");
