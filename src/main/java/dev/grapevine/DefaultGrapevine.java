@@ -114,10 +114,10 @@ final class DefaultGrapevine implements Grapevine {
         this.buckets = new BucketRuntime(
                 new BucketNodeAdapter(node, Mono.defer(this::synced)), config.rateLimitMemory(), node.observer());
         this.shutdown = new NodeShutdown(node, leases, atomicMaps, buckets);
-        this.binder = new NodeBinder(node, shutdown);
-        if (retiresAbsentMembers) {
-            joiner.retireAbsentMembersWhenReady(Mono.defer(this::synced));
-        }
+        this.binder = new NodeBinder(
+                node,
+                shutdown,
+                retiresAbsentMembers ? joiner.retireAbsentMembersWhenReady(Mono.defer(this::synced)) : Mono.empty());
     }
 
     @Override

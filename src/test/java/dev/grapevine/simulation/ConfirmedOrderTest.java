@@ -46,7 +46,9 @@ class ConfirmedOrderTest extends StateScenario {
         pass(40);
 
         assertThat(outcome(map(2).remove("token", MAJORITY, LIMIT)))
-                .contains("Members required: 2; confirmed: 1 (this member). Too few members are present (1)");
+                .contains(
+                        "Members required: 2; confirmed: 1 (this member). Absent voters: ",
+                        "Too few members are present (1)");
     }
 
     @ParameterizedTest

@@ -24,10 +24,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import reactor.core.Disposable;
-import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 
 /**
  * Periodically queries the seed provider and registry, resolves each seed to all its addresses, and emits changes to the core for as
@@ -110,7 +109,7 @@ public final class SeedResolver {
     /** The hosts by which a name may list this node. */
     private final Set<String> ownHosts = new TreeSet<>();
 
-    private Disposable checks = Disposables.disposed();
+    private final Sinks.Many<Mono<Void>> checks = Sinks.many().multicast().directBestEffort();
     private Input.@Nullable Seeds lastEmitted;
     private @Nullable Long failingSince;
     private long retries;
@@ -172,10 +171,11 @@ public final class SeedResolver {
         Mono<Input.Seeds> unread = registration == null
                 ? Mono.empty()
                 : Mono.just(Input.Seeds.unresolved(true)).publishOn(transport.scheduler());
-        return unread.concatWith(Mono.defer(this::lookUp)
+        Flux<Input.Seeds> results = unread.concatWith(Mono.defer(this::lookUp)
                         .repeatWhen(
                                 rounds -> rounds.concatMap(round -> Mono.delay(nextDelay(), transport.scheduler()))))
                 .concatMapIterable(this::ifChanged);
+        return Flux.merge(checks.asFlux().flatMap(check -> check, 1).then(Mono.<Input.Seeds>empty()), results);
     }
 
     private Duration nextDelay() {
@@ -258,11 +258,9 @@ public final class SeedResolver {
      */
     private void check(Round round, boolean seeksSelf) {
         denied.retainAll(round.denials.keySet());
-        if (!checks.isDisposed()) {
-            return;
-        }
-        Mono<List<Address>> own = seeksSelf ? transport.resolve(self).onErrorComplete() : Mono.empty();
-        checks = Flux.fromIterable(round.denials.entrySet())
+        Mono<List<Address>> own =
+                seeksSelf ? Mono.defer(() -> transport.resolve(self)).onErrorComplete() : Mono.empty();
+        Mono<Void> check = Flux.fromIterable(round.denials.entrySet())
                 .concatMap(denial -> denial.getValue().doOnNext(isDenied -> {
                     if (isDenied) {
                         denied.add(denial.getKey());
@@ -271,7 +269,9 @@ public final class SeedResolver {
                     }
                 }))
                 .then(own)
-                .subscribe(found -> found.forEach(address -> ownHosts.add(address.host())));
+                .doOnNext(found -> found.forEach(address -> ownHosts.add(address.host())))
+                .then();
+        checks.tryEmitNext(check); // dropped while the previous one runs
     }
 
     private SeedListing listing(List<Address> all, Round round) {

@@ -37,9 +37,12 @@ public final class NodeBinder {
     private final NodeStatus status;
     private final LocalMember self;
     private final NodeShutdown shutdown;
+    private final Mono<Void> afterBind;
     private final AddressSelector addresses = new AddressSelector();
 
-    public NodeBinder(NodeComponents node, NodeShutdown shutdown) {
+    /** Creates the binder; {@code afterBind} is subscribed to once the node runs. */
+    public NodeBinder(NodeComponents node, NodeShutdown shutdown, Mono<Void> afterBind) {
+        this.afterBind = afterBind;
         this.node = node;
         this.config = node.config();
         this.status = node.status();
@@ -146,6 +149,7 @@ public final class NodeBinder {
         node.calls().runJobs(jobs).and(status.failure()).subscribe(null, error -> shutdown.failed(error)
                 .subscribe());
         node.views().stores().tracker().run().subscribe();
+        afterBind.subscribe();
         return resources;
     }
 

@@ -62,14 +62,15 @@ public final class NodeJoiner {
     }
 
     /** See {@code GrapevineBuilder.retireAbsentMembers}. */
-    public void retireAbsentMembersWhenReady(Mono<Void> ready) {
+    public Mono<Void> retireAbsentMembersWhenReady(Mono<Void> ready) {
         QuorumView quorum = node.views().quorum();
         quorum.track();
-        status.joined()
+        return status.joined()
                 .then(ready)
                 .then(Mono.defer(() -> quorum.current().isMajority() ? Mono.just(0) : retireAbsentMembers()))
                 .onErrorComplete(IllegalStateException.class) // it has stopped
-                .subscribe(retired -> node.log().retiredAtStart(retired));
+                .doOnNext(retired -> node.log().retiredAtStart(retired))
+                .then();
     }
 
     public Mono<Void> join() {
