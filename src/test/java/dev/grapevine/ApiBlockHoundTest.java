@@ -178,6 +178,7 @@ class ApiBlockHoundTest {
                 emits(key -> node.tuning()),
                 emits(key -> node.quorum()),
                 emits(key -> node.currentQuorum()),
+                emits(key -> node.trackedQuorum()),
                 emits(Optional.empty(), key -> node.currentTls()),
                 emits(0, key -> node.retireAbsentMembers()),
                 key -> node.updateMetadata(Map.of("name", key)));
@@ -376,6 +377,7 @@ class ApiBlockHoundTest {
                 emits(true, key -> leases.withReleaseDelay(MOMENT).run(key, PATIENCE, work)),
                 emits(true, key -> leases.once(key, HOUR).delayUntil(first -> leases.resetOnce(key))),
                 emits(key -> node.leases(Replicas.all()).holder(key)),
+                emits(key -> node.leases().holder(key)),
                 emits(key -> leases.holders(key)),
                 emits(Replicas.majority(), key -> leases.rule()),
                 emits(key -> node.heldLeases()));
@@ -398,6 +400,7 @@ class ApiBlockHoundTest {
                         "a",
                         key -> map.update(
                                 key, value -> Mono.delay(MOMENT).thenReturn("a").block(), HOUR)),
+                key -> node.atomicMap("atomic", TEXT).get(key),
                 key -> node.atomicMap("atomic", TEXT, rule).get(key),
                 key -> node.atomicMap("atomic", TEXT, rule, options).get(key),
                 key -> node.atomicMap("atomic", TEXT, TEXT, rule).get(key),
