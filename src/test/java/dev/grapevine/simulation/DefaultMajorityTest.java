@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -310,6 +311,35 @@ class DefaultMajorityTest {
         at.cluster.stall(2, Duration.ofSeconds(6));
 
         assertThat(at.timeToCount(0)).isLessThan(PROMPT);
+    }
+
+    @Test
+    void aFirstUseWithStorageDoesNotWaitForMembersThatWereLostOneByOne() {
+        NumberedCluster at =
+                NumberedCluster.unused(SimulatedCluster.builder().members(5).storage(SyncPolicy.EVERY_SECOND));
+
+        for (int lost = 2; lost < 5; lost++) {
+            at.cluster.crash(lost);
+            at.pass(10);
+        }
+
+        assertThat(at.timeToCount(0)).isLessThan(PROMPT);
+    }
+
+    @Tag("ci")
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFirstUseAfterAnHourOfPartitionFailsOnTheSmallerSide(boolean hasStorage) {
+        SimulatedClusterBuilder builder = SimulatedCluster.builder().seedMembers(3);
+        NumberedCluster at = NumberedCluster.unused(hasStorage ? builder.storage(SyncPolicy.EVERY_SECOND) : builder);
+        at.cutOff(0);
+        at.pass(70 * 60);
+
+        assertThat(at.counts(1)).isTrue();
+        assertThat(at.counts(0)).isFalse();
+        at.cluster.heal();
+        at.pass(30);
+        assertThat(at.counts(0)).isTrue();
     }
 
     @ParameterizedTest

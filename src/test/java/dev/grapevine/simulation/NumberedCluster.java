@@ -52,8 +52,11 @@ final class NumberedCluster {
 
     /** Starts members that have yet to use a majority. */
     static NumberedCluster unused(int members, int seeds) {
-        NumberedCluster at =
-                new NumberedCluster(SimulatedCluster.builder().members(members).seedMembers(seeds), true);
+        return unused(SimulatedCluster.builder().members(members).seedMembers(seeds));
+    }
+
+    static NumberedCluster unused(SimulatedClusterBuilder builder) {
+        NumberedCluster at = new NumberedCluster(builder, true);
         at.pass(15);
         return at;
     }

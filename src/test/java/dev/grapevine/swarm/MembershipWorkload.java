@@ -146,10 +146,7 @@ final class MembershipWorkload extends Workload {
                     "all know the latest metadata",
                     serving.stream().allMatch(reader -> revision(reader, instance) == revision(instance, instance)),
                     instance::toString);
-            // A first use may need an operator after lost disks, because nobody has retired their voters.
-            if (plan.usesMajority() || !plan.has(Feature.STORAGE)) {
-                verifyMajority(instance);
-            }
+            verifyMajority(instance);
         }
     }
 

@@ -33,19 +33,6 @@ record Plan(long seed, int members, List<Feature> features, List<Fault> faults) 
         return !has(Feature.EXPECTED_MEMBERS) || members == 1;
     }
 
-    /** Returns whether the cluster tracks its voters from the start. */
-    boolean usesMajority() {
-        return (has(Feature.LEASES) && !has(Feature.LEASES_OF_ALL))
-                || Stream.of(
-                                Feature.EXPECTED_MEMBERS,
-                                Feature.LATEST_READS,
-                                Feature.HIBERNATE_CACHE,
-                                Feature.CONFIRMED_WRITES,
-                                Feature.SESSIONS,
-                                Feature.ATOMIC_MAPS)
-                        .anyMatch(this::has);
-    }
-
     @Override
     public String toString() {
         return "plan(" + seed + "L, " + members

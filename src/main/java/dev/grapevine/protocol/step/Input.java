@@ -331,18 +331,6 @@ public sealed interface Input {
             boolean isLenient)
             implements OfStore {
 
-        /** Creates a call that is not lenient. */
-        public Confirm(
-                long id,
-                String store,
-                IntUnaryOperator members,
-                boolean ofAll,
-                boolean majority,
-                What what,
-                long limit) {
-            this(id, store, members, ofAll, majority, what, limit, false);
-        }
-
         /** The direction in which writes must have been replicated. */
         public enum What {
             /** The other replicas have all of this member's earlier writes. */

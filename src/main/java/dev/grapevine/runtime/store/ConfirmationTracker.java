@@ -74,26 +74,14 @@ public final class ConfirmationTracker {
      */
     public Mono<Void> await(String store, Replicas replicas, Duration timeout, What condition) {
         check(timeout);
-        return await(store, replicas, timeout, condition, request -> request).then();
+        return await(store, replicas, false, timeout, condition, request -> request)
+                .then();
     }
 
     /** Like {@link #await}, for a write's wait under the read lease, or a renewal. Emits whether all granted a lease. */
     Mono<Boolean> awaitLease(String store, LeasedReader.Rule rule, Duration timeout, What condition) {
         Replicas replicas = rule == LeasedReader.Rule.NO_MAJORITY ? Replicas.to(1) : Replicas.majority();
-        return await(
-                        store,
-                        replicas,
-                        timeout,
-                        condition,
-                        call -> new Input.Confirm(
-                                call.id(),
-                                store,
-                                call.members(),
-                                call.ofAll(),
-                                call.majority(),
-                                condition,
-                                call.limit(),
-                                rule == LeasedReader.Rule.LENIENT))
+        return await(store, replicas, rule == LeasedReader.Rule.LENIENT, timeout, condition, request -> request)
                 .map(result -> result.verdict() == Effect.Confirmed.Verdict.LEASED);
     }
 
@@ -104,9 +92,10 @@ public final class ConfirmationTracker {
         return await(
                         store,
                         Replicas.all(),
+                        false,
                         timeout,
                         condition,
-                        all -> new Input.Confirm(all.id(), store, members, false, false, condition, all.limit()))
+                        all -> new Input.Confirm(all.id(), store, members, false, false, condition, all.limit(), false))
                 .then();
     }
 
@@ -126,6 +115,7 @@ public final class ConfirmationTracker {
         return write -> await(
                         store,
                         replicas,
+                        false,
                         timeout,
                         What.WRITTEN,
                         request -> new Input.ConfirmedWrite(write.key(), new Input.Update(store, decision), request))
@@ -139,7 +129,12 @@ public final class ConfirmationTracker {
     }
 
     private Mono<Effect.Confirmed> await(
-            String store, Replicas replicas, Duration timeout, What condition, Function<Input.Confirm, Input> input) {
+            String store,
+            Replicas replicas,
+            boolean isLenient,
+            Duration timeout,
+            What condition,
+            Function<Input.Confirm, Input> input) {
         return Mono.create(sink -> {
             long id = ++lastId;
             calls.put(id, new Call(sink, TypedValue.name(store), replicas, condition));
@@ -151,7 +146,8 @@ public final class ConfirmationTracker {
                     replicas.isOfAll(),
                     replicas.needsExpected(),
                     condition,
-                    Durations.toNanos(timeout, Duration.ofDays(365).toNanos()));
+                    Durations.toNanos(timeout, Duration.ofDays(365).toNanos()),
+                    isLenient);
             if (closed || !commands.accept(input.apply(request))) {
                 sink.error(StoppedErrors.create());
             }

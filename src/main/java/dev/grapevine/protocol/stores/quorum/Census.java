@@ -153,7 +153,7 @@ final class Census {
         return isFirstUse;
     }
 
-    /** Returns whether any member uses majorities. Until then, nobody dials for a vote or retires a voter. */
+    /** Returns whether any member uses majorities. Until then, nobody dials for a vote. */
     boolean isMajorityUsed() {
         refresh();
         return writers.expected() > 0 || isMajorityUsedHere || isMarked;

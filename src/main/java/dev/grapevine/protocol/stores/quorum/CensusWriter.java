@@ -174,8 +174,7 @@ final class CensusWriter {
 
     private void retireNext(Time now) {
         CensusEntry suspended = census.suspended();
-        isRetiring = census.isMajorityUsed()
-                && (suspended != null || census.absent().stream().anyMatch(entry -> isDue(entry, now)));
+        isRetiring = suspended != null || census.absent().stream().anyMatch(entry -> isDue(entry, now));
         if (!isRetiring || !tracker.mayRetire()) {
             return;
         }
@@ -184,7 +183,7 @@ final class CensusWriter {
                     .filter(entry -> isDue(entry, now))
                     .findFirst()
                     .ifPresent(entry -> put(entry.withRetirement(retirementId(entry, now))));
-        } else if (tracker.mayChangeVoters(census.voters(), voter -> hasAcknowledged(voter, suspended))) {
+        } else if (tracker.policy.mayChangeVoters(census.voters(), voter -> hasAcknowledged(voter, suspended))) {
             put(suspended.replacedBy(self));
         }
     }
@@ -287,7 +286,8 @@ final class CensusWriter {
             remove(absent);
         } else {
             // Time alone must not end a vote, or both sides of a long partition would have a majority.
-            boolean keepsSlot = absent.counts() && absent.isOverdue() && census.isMajorityUsed();
+            boolean keepsSlot =
+                    absent.counts() && absent.isOverdue() && (census.isMajorityUsed() || !tracker.mayFound());
             put(absent.status() == Status.LEFT || keepsSlot ? absent : absent.aMinuteLater());
         }
     }

@@ -103,7 +103,8 @@ final class MapLeases {
     }
 
     private boolean needsMajority(PendingCall call) {
-        return call.wanted.majority() && !(call.wanted.isLenient() && (!canLinkAll() || tracker.isMajorityWaived()));
+        return call.wanted.majority()
+                && !(call.wanted.isLenient() && (!canLinkAll() || tracker.policy.isMajorityWaived()));
     }
 
     private Effect.@Nullable Confirmed advanceWrite(

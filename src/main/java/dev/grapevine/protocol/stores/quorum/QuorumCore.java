@@ -214,7 +214,9 @@ public final class QuorumCore {
         evaluated = census.version();
         founding.tick(now, voters.votes());
         List<Input.Write> writes = censusWriter.tick(now);
-        int peers = Math.max(voters.neededPeers(), censusWriter.isRetiring() ? voters.majority() : 0);
+        int peers = census.isMajorityUsed()
+                ? Math.max(voters.neededPeers(), censusWriter.isRetiring() ? voters.majority() : 0)
+                : 0;
         voteWaitFrom = peers == 0 ? now.nanos() : voteWaitFrom;
         stores.linkDemand().add(peers, (now.nanos() - voteWaitFrom) / VOTE_PATIENCE);
         write(writes, now, out);
@@ -289,12 +291,14 @@ public final class QuorumCore {
         List<String> absent = census.absentVoterEntries().stream()
                 .map(entry -> exits.nameOf(entry.member()))
                 .toList();
-        boolean lacksVoters = !voters.hasLeft() && voters.lacksVoters();
+        boolean lacksVoters = !voters.hasLeft() && voters.policy.lacksVoters();
         String obstacle = lacksVoters ? voters.foundingObstacle() : null;
         boolean isBlocked = lacksVoters
                 && voters.isReady()
                 && !cluster.isInInitialSync()
-                && (absent.isEmpty() ? obstacle != null : voters.isOutvoted());
+                && (absent.isEmpty()
+                        ? obstacle != null
+                        : !voters.policy.mayPresentChangeVoters() && !voters.mayTakeOver());
         return new Voting(absent, obstacle, isBlocked);
     }
 

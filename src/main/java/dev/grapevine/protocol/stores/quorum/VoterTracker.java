@@ -11,7 +11,6 @@ import dev.grapevine.protocol.stores.Voters;
 import dev.grapevine.protocol.stores.quorum.VoterState.Event;
 import dev.grapevine.protocol.stores.replica.VoterSet;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -34,11 +33,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class VoterTracker implements Voters {
 
+    final RetirementPolicy policy;
+
     private final Origin self;
     private final ClusterView cluster;
     private final WriterRegistry writers;
     private final Census census;
-    private final ExitDetector exits;
     private final FoundingGuard founding;
     private final Map<Origin, Peer> synced = new TreeMap<>();
 
@@ -79,7 +79,7 @@ final class VoterTracker implements Voters {
         this.cluster = cluster;
         this.writers = writers;
         this.census = census;
-        this.exits = exits;
+        this.policy = new RetirementPolicy(census, writers, exits);
         this.founding = founding;
         this.unlinked = new RunningPeers(writers);
         this.met = new RunningPeers(writers);
@@ -232,7 +232,7 @@ final class VoterTracker implements Voters {
 
     private boolean isAnnouncedTo(VoterSet voters) {
         return isAdmittedBy(voters)
-                || mayChangeVoters(voters, voter -> isSynced(voter, peer -> isSyncedVoter(voters, peer)));
+                || policy.mayChangeVoters(voters, voter -> isSynced(voter, peer -> isSyncedVoter(voters, peer)));
     }
 
     private int syncedVoters(VoterSet voters) {
@@ -286,7 +286,7 @@ final class VoterTracker implements Voters {
                 : List.of();
     }
 
-    private boolean mayFound() {
+    boolean mayFound() {
         return foundingObstacle() == null;
     }
 
@@ -331,77 +331,16 @@ final class VoterTracker implements Voters {
     /** Returns whether this member and its synced peers hold enough slots to retire a voter. */
     boolean mayRetire() {
         return votes()
-                && mayChangeVoters(
+                && policy.mayChangeVoters(
                         census.voters(),
                         voter -> (voter.equals(self) || isSynced(voter, peer -> true))
                                 && census.is(voter, CensusEntry::mayVote));
     }
 
-    /**
-     * Returns whether some voters may change the voter set. Half of them have every confirmed write, and may do so if the
-     * other half cannot: because it lacks the oldest voter, or has ended.
-     */
-    boolean mayChangeVoters(VoterSet voters, Predicate<Origin> agrees) {
-        List<Origin> others = voters.members().stream().filter(agrees.negate()).toList();
-        int agreeing = voters.members().size() - others.size();
-        if (voters.isMajority(agreeing)) {
-            return true;
-        }
-        // A member that has restarted since may remember a voter set that the others have long changed.
-        return census.isSelfSizing()
-                && voters.intersectsEveryMajority(agreeing)
-                && others.stream().allMatch(census::sawFail)
-                && (agrees.test(Collections.min(voters.members(), Census.OLDEST_FIRST))
-                        || others.stream().allMatch(exits::hasEnded));
-    }
-
-    /**
-     * Returns whether the survivors may retire the absent voters without a majority. A firewall can also close ports, so a
-     * minority needs the seeds as a second witness. It also waits for voters that can return with their directories.
-     */
+    /** Returns whether this member may retire all absent voters without a majority. */
     boolean mayTakeOver() {
-        if (!census.isSelfSizing() || !census.isMajorityUsed() || !census.isHalfAbsent() || !haveAbsentVotersEnded()) {
-            return false;
-        }
-        boolean isHalfWithoutVote = !census.mayAbsentBeMajority() && state.hasTakenSlot() && !isRecovered();
-        List<CensusEntry> absent = census.absentVoterEntries();
-        long unsucceeded = absent.stream()
-                .filter(entry -> !exits.isSucceeded(entry.member()))
-                .count();
-        boolean areGone = unsucceeded <= census.listedVoters() - absent.size()
-                || absent.stream().allMatch(entry -> exits.isDelisted(entry.member()));
-        boolean mayReturn = !exits.isExact()
-                && absent.stream().anyMatch(entry -> entry.storage().directory() != 0);
-        return (isHalfWithoutVote || (areGone && !mayReturn))
+        return policy.mayTakeOver(state.hasTakenSlot() && !isRecovered())
                 && (census.suspended() == null || 1 + count(this::isInformed) >= writers.present());
-    }
-
-    private boolean haveAbsentVotersEnded() {
-        List<CensusEntry> absent = census.absentVoterEntries();
-        return !absent.isEmpty() && absent.stream().allMatch(entry -> exits.hasEnded(entry.member()));
-    }
-
-    /** Returns whether the present members hold too few slots for a majority. */
-    boolean lacksVoters() {
-        VoterSet voters = census.settledVoters();
-        return !voters.isMajority(
-                (int) voters.members().stream().filter(this::isAvailable).count());
-    }
-
-    /** A voter that has restarted with an incomplete directory keeps its slot, but may need the absent ones to vote again. */
-    private boolean isAvailable(Origin voter) {
-        return writers.isRunning(voter.id())
-                && (census.absentVoters() == 0 || !census.is(voter, CensusEntry::isRecoveringDirectory));
-    }
-
-    /** Returns whether the absent voters stay in the set unless members return, join or are retired by an operator. */
-    boolean isOutvoted() {
-        return !mayChangeVoters(census.voters(), this::isAvailable) && !mayTakeOver();
-    }
-
-    /** Returns whether a lenient call needs no majority: one of two voters must do, and so must a sole survivor. */
-    boolean isMajorityWaived() {
-        return census.voters().size() < 3 || (census.isSelfSizing() && lacksVoters() && haveAbsentVotersEnded());
     }
 
     /** Returns whether the present members are fewer than half, so that no retirement is about to restore a majority. */
@@ -418,7 +357,7 @@ final class VoterTracker implements Voters {
 
     /** Returns with how many peers this member has to sync to gain its vote, or to acknowledge a retirement. */
     int neededPeers() {
-        if (!census.isMajorityUsed() || hasLeft() || !isWaiting()) {
+        if (hasLeft() || !isWaiting()) {
             return 0;
         }
         long voters = writers.members().stream()
@@ -475,7 +414,7 @@ final class VoterTracker implements Voters {
         boolean isUnfounded = census.isSelfSizing()
                 && census.isMajorityUsed()
                 && !hasLeft()
-                && lacksVoters()
+                && policy.lacksVoters()
                 && (census.absentVoters() > 0 || !mayFound());
         if (isUnfounded) {
             return Math.max(census.absentVoters(), writers.present());

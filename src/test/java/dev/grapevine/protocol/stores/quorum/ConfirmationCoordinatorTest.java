@@ -50,7 +50,7 @@ class ConfirmationCoordinatorTest {
         at.core
                 .quorum
                 .confirmations()
-                .begin(new Confirm(id, STORE, present -> 3, false, false, what, LIMIT), at.now, effects::add);
+                .begin(new Confirm(id, STORE, present -> 3, false, false, what, LIMIT, false), at.now, effects::add);
         return effects.stream()
                 .filter(effect -> effect instanceof Effect.Send send && send.frame() instanceof AppliedQuery)
                 .map(Effect.Send.class::cast)

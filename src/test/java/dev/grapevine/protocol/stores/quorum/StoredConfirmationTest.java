@@ -62,7 +62,7 @@ class StoredConfirmationTest {
 
     private List<Effect> confirm(long id, int members, What what) {
         List<Effect> effects = new ArrayList<>();
-        Confirm wanted = new Confirm(id, STORE, present -> members, false, false, what, LIMIT.toNanos());
+        Confirm wanted = new Confirm(id, STORE, present -> members, false, false, what, LIMIT.toNanos(), false);
         at.core.quorum.confirmations().begin(wanted, at.now, effects::add);
         return effects;
     }
@@ -150,7 +150,7 @@ class StoredConfirmationTest {
     @Test
     void aConfirmedWriteWaitsForItsOwnEntry() {
         List<Effect> queries = new ArrayList<>();
-        Confirm wanted = new Confirm(1, STORE, present -> 1, false, false, What.WRITTEN, LIMIT.toNanos());
+        Confirm wanted = new Confirm(1, STORE, present -> 1, false, false, What.WRITTEN, LIMIT.toNanos(), false);
         Input.ConfirmedWrite call =
                 new Input.ConfirmedWrite(bytes("k"), new Input.Update(STORE, held -> List.of()), wanted);
         at.core.quorum.confirmations().begin(call, () -> at.write("k", "v"), at.now, queries::add);
