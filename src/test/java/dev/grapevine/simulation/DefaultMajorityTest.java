@@ -74,6 +74,17 @@ class DefaultMajorityTest {
         assertThat(at.timeToCount(youngest)).isLessThan(Duration.ofSeconds(1));
     }
 
+    @Test
+    void anIdleVoterSendsAPeerLessThan100BytesPerSecond() {
+        NumberedCluster at = NumberedCluster.fixed(8, 8);
+        at.pass(30);
+        long before = at.cluster.bytesSent(0, 1);
+
+        at.pass(30);
+
+        assertThat(at.cluster.bytesSent(0, 1) - before).isLessThan(30 * 100);
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {2, 4})
     void onlyTheHalfWithTheOldestVoterContinues(int members) {

@@ -102,7 +102,6 @@ class GrapevineConsoleAutoConfiguration {
     @ConditionalOnWebApplication
     @ConditionalOnMissingBean
     ConsoleEndpoint grapevineConsoleEndpoint(
-            ManagedNode node,
             InstanceReporter reporter,
             ActionArbiter arbiter,
             EndpointAccessResolver access,
@@ -113,7 +112,7 @@ class GrapevineConsoleAutoConfiguration {
                 properties.bind(PREFIX + "roles", Bindable.setOf(String.class)).orElseGet(Set::of);
         return new ConsoleEndpoint(
                 reporter.node,
-                new StatusReader(node, reporter, SystemEnvironment.wallClock()),
+                new StatusReader(reporter, SystemEnvironment.wallClock()),
                 arbiter,
                 path(context),
                 access.accessFor(EndpointId.of(ConsoleEndpoint.ID), Access.NONE) == Access.UNRESTRICTED,

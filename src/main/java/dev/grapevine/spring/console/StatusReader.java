@@ -17,7 +17,6 @@ import dev.grapevine.replicated.Comparison;
 import dev.grapevine.replicated.StoreStats;
 import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.spring.console.IncidentRecorder.Failure;
-import dev.grapevine.spring.support.ManagedNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -105,13 +104,11 @@ final class StatusReader {
     record LockRow(String name, @Nullable String holder, Instant since, long ageSeconds) {}
 
     private final Grapevine node;
-    private final ManagedNode managed;
     private final InstanceReporter reporter;
     private final InstantSource clock;
 
-    StatusReader(ManagedNode managed, InstanceReporter reporter, InstantSource clock) {
+    StatusReader(InstanceReporter reporter, InstantSource clock) {
         this.node = reporter.node;
-        this.managed = managed;
         this.reporter = reporter;
         this.clock = clock;
     }
@@ -139,7 +136,7 @@ final class StatusReader {
                 node.self().id().toString(),
                 now,
                 canAct,
-                managed.quorum().orElse(null),
+                node.trackedQuorum().orElse(null),
                 node.members().size(),
                 members,
                 Page.of(

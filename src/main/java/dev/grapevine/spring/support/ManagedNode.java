@@ -1,9 +1,7 @@
 package dev.grapevine.spring.support;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.membership.Quorum;
 import dev.grapevine.protocol.step.JoinState;
-import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,11 +29,6 @@ public final class ManagedNode {
 
     public boolean isMock() {
         return isMock;
-    }
-
-    /** Returns the current quorum, or nothing while no member uses majorities. */
-    public Optional<Quorum> quorum() {
-        return grapevine.trackedQuorum();
     }
 
     /** Defers a step of the node's lifecycle, which a mock skips. */

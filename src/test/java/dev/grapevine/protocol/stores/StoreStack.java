@@ -122,6 +122,9 @@ public final class StoreStack implements AntiEntropyCore.Listener, QuorumCore.No
     }
 
     @Override
+    public void ping(Origin peer) {}
+
+    @Override
     public SeedReach seedReach() {
         return new SeedReach(true, false, 0, List.of(), List.of());
     }

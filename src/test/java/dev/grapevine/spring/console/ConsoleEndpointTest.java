@@ -12,7 +12,6 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.queue.JobOptions;
 import dev.grapevine.queue.WorkQueue;
-import dev.grapevine.spring.support.ManagedNode;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -261,8 +260,7 @@ class ConsoleEndpointTest {
     }
 
     private static List<String> problemsAt(ConsoleClient console, Instant now) {
-        StatusReader reader = new StatusReader(
-                console.context.getBean(ManagedNode.class), console.context.getBean(InstanceReporter.class), () -> now);
+        StatusReader reader = new StatusReader(console.context.getBean(InstanceReporter.class), () -> now);
         return reader.read(false, "", null).troubled().items().stream()
                 .flatMap(queue -> queue.problems().stream())
                 .toList();

@@ -42,8 +42,6 @@ public final class QuorumCore {
     /** In a larger cluster, idle links rest, and half of it is rarely killed at once. */
     private static final int MAX_WATCHED = 16;
 
-    private static final long ASK_NANOS = 500_000_000L;
-
     /** The rest of the node. */
     public interface Node {
 
@@ -54,6 +52,8 @@ public final class QuorumCore {
         boolean awaitsStoredState();
 
         SeedReach seedReach();
+
+        void ping(Origin peer);
     }
 
     private final ClusterView cluster;
@@ -68,7 +68,6 @@ public final class QuorumCore {
     private final ConfirmationCoordinator confirmations;
     private Effect.AbsenceChanged absence = Effect.AbsenceChanged.NONE;
     private long voteWaitFrom;
-    private long askedAt;
     private boolean needsTick;
 
     /** The version of the census that the latest tick has seen. */
@@ -92,7 +91,6 @@ public final class QuorumCore {
         this.censusWriter = new CensusWriter(self, census, voters, exits, writers, links, now);
         this.confirmations = new ConfirmationCoordinator(self, registry, stores.linkDemand(), cluster, voters);
         this.voteWaitFrom = now.nanos();
-        this.askedAt = now.nanos();
     }
 
     public Voters voters() {
@@ -203,7 +201,7 @@ public final class QuorumCore {
     public void tick(Time now, Effects out) {
         needsTick = false;
         census.voters(); // notes their number between syncs
-        askQuietPeers(now, out);
+        pingQuietPeers(now);
         if (isSettled && census.version() == evaluated && !censusWriter.isAging(now) && !node.awaitsStoredState()) {
             assert Invariants.UNCHECKED
                             || (censusWriter.isSettled() && currentAbsence().equals(absence))
@@ -225,13 +223,11 @@ public final class QuorumCore {
         isSettled = writes.isEmpty() && censusWriter.isSettled() && !node.awaitsStoredState();
     }
 
-    /** Probes reach each of several peers too rarely for the {@link ExitDetector}. Any frame will do. */
-    private void askQuietPeers(Time now, Effects out) {
-        boolean isDue = links.size() > 1 && links.size() < MAX_WATCHED && now.nanos() - askedAt >= ASK_NANOS;
-        if (isDue && census.isSelfSizing() && census.isMajorityUsed() && census.listedVoters() > 0) {
-            askedAt = now.nanos();
-            links.stream().filter(peer -> exits.isQuiet(peer, now)).forEach(peer -> stores.registry()
-                    .requestDigest(peer, StoreReader.CENSUS, now, out));
+    /** Probes reach each of several peers too rarely for the {@link ExitDetector}. */
+    private void pingQuietPeers(Time now) {
+        boolean isWatched = links.size() > 1 && links.size() < MAX_WATCHED;
+        if (isWatched && census.isSelfSizing() && census.isMajorityUsed() && census.listedVoters() > 0) {
+            links.stream().filter(peer -> exits.isQuiet(peer, now)).forEach(node::ping);
         }
     }
 
