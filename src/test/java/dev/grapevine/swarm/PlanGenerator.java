@@ -134,6 +134,13 @@ final class PlanGenerator {
                         : plan.fault(Kind.KILL, random.nextLong(at / 2), at / 4, 0));
     }
 
+    /** Returns whether a seed is in the half of its cycle in which every workload meets every kind of fault once. */
+    static boolean isInFirstHalf(long seed) {
+        int position = Math.floorMod(seed - 1, CYCLE);
+        int turn = position < ALTERNATING.size() * TURNS ? position / ALTERNATING.size() : position % TURNS;
+        return turn < TURNS_FOR_ALL_KINDS;
+    }
+
     private static Set<Feature> drawFeatures(Feature workload, SimulationRandom random) {
         Set<Feature> features = EnumSet.of(workload, Feature.BUSY);
         if (random.nextInt(4) == 0) {

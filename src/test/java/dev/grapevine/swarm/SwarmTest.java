@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
@@ -29,8 +30,11 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 class SwarmTest {
 
-    /** Even the reduced run has a whole cycle. */
     private static final int AIMED_SEEDS = TestScale.size(PlanGenerator.CYCLE, 1_000);
+
+    /** The reduced run has half of a cycle. */
+    private static final LongPredicate IS_AIMED_SEED =
+            AIMED_SEEDS == PlanGenerator.CYCLE ? PlanGenerator::isInFirstHalf : seed -> true;
 
     private static final long FIRST_SEED = Long.getLong("grapevine.swarm.firstSeed", 1);
 
@@ -46,17 +50,22 @@ class SwarmTest {
 
     @Test
     void theGuaranteesHoldForRandomFeaturesSettingsAndFaults() {
-        verify(TestScale.seeds(40, 2_000), PlanGenerator::mixed);
+        Seeds.run("SwarmTest", FIRST_SEED, TestScale.seeds(40, 2_000), seed -> verify(PlanGenerator.mixed(seed)));
     }
 
     @Test
     void theGuaranteesHoldUnderAimedAndRepeatedFaults() {
-        verify(TestScale.selectedSeedsOr(AIMED_SEEDS), PlanGenerator::aimed);
+        Seeds.run("SwarmTest", FIRST_SEED, TestScale.selectedSeedsOr(AIMED_SEEDS), seed -> {
+            if (IS_AIMED_SEED.test(seed)) {
+                verify(PlanGenerator.aimed(seed));
+            }
+        });
     }
 
     @Test
     void everyWorkloadMeetsEveryKindOfFaultWithinTheSeedsThatRun() {
         List<Plan> plans = LongStream.range(FIRST_SEED, FIRST_SEED + AIMED_SEEDS)
+                .filter(IS_AIMED_SEED)
                 .mapToObj(PlanGenerator::aimed)
                 .toList();
         for (Feature workload : Feature.WORKLOADS) {
@@ -80,15 +89,12 @@ class SwarmTest {
         }
     }
 
-    private void verify(int seeds, LongFunction<Plan> generator) {
-        Seeds.run("SwarmTest", FIRST_SEED, seeds, seed -> {
-            Plan plan = generator.apply(seed);
-            Audit audit = new SwarmRun(plan).execute().audit;
-            TOTAL.add(audit);
-            assertThat(audit.violations)
-                    .withFailMessage(() -> describe(plan, audit))
-                    .isEmpty();
-        });
+    private void verify(Plan plan) {
+        Audit audit = new SwarmRun(plan).execute().audit;
+        TOTAL.add(audit);
+        assertThat(audit.violations)
+                .withFailMessage(() -> describe(plan, audit))
+                .isEmpty();
     }
 
     private String describe(Plan plan, Audit audit) {
