@@ -64,6 +64,7 @@ class LoopbackCoordinationTest {
                 .verify(PATIENCE);
     }
 
+    @Tag("ci")
     @Test
     void aPublisherWaitsForASubscriberWithBackpressureAndNothingIsLost() {
         String payload = "x".repeat(32 << 10);

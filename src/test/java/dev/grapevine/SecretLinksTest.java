@@ -79,6 +79,7 @@ class SecretLinksTest extends SecureNodes {
         }
     }
 
+    @Tag("ci")
     @Test
     void aForeignClusterAtAStaleAddressDoesNotKeepANodeFromItsOwn() {
         Grapevine foreign = ready(builder("stock", "foreign").secret(B));
@@ -126,6 +127,7 @@ class SecretLinksTest extends SecureNodes {
         assertThat(first.members()).hasSize(1);
     }
 
+    @Tag("ci")
     @Test
     void anOpenClusterKeepsItsDataThroughTheSwitchToASecretAndARotation() {
         try (Log log = new Log(NODE_LOG, Level.WARN)) {

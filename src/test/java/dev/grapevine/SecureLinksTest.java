@@ -41,6 +41,7 @@ class SecureLinksTest extends SecureNodes {
                 .blockFirst(PATIENCE);
     }
 
+    @Tag("ci")
     @Test
     void membersThatHaveANameInCommonAreACluster() {
         Grapevine first = start(named("orders", "one"));

@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -164,6 +165,7 @@ class AtomicMapTest {
         assertThat(atomic.storedKeys(1)).isEqualTo(1);
     }
 
+    @Tag("ci")
     @Test
     void removedAndExpiredKeysAreFreedWithinAMinuteAlsoWithoutTheirWriter() {
         AtomicCluster atomic = AtomicCluster.of(3);

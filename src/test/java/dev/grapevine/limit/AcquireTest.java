@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -172,6 +173,7 @@ class AcquireTest {
         assertThat(served).hasSize(200).containsEntry(100, 10L);
     }
 
+    @Tag("ci")
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
     void aBatchThatFitsItsBoundIsNotDisplacedByLaterCallersOfOtherMembers(int member) {
@@ -203,6 +205,7 @@ class AcquireTest {
         assertThat(cluster.time().minus(start)).isGreaterThanOrEqualTo(Duration.ofMinutes(4));
     }
 
+    @Tag("ci")
     @Test
     void aHighRateIsReachedOverDistantLinks() {
         open(RateLimit.of(1_000, ofSeconds(1)).withBurst(1));

@@ -131,6 +131,7 @@ class RateLimiterLoopbackTest {
         }
     }
 
+    @Tag("ci")
     @Test
     void aKeyMayBeLargerThanAMessage() {
         List<RateLimiter> limiters = open(1);

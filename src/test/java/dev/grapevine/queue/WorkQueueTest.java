@@ -291,6 +291,7 @@ class WorkQueueTest {
         assertThat(runs).containsExactly("a@1#1");
     }
 
+    @Tag("ci")
     @Test
     void sendAllTakesOnlyWhatFitsAndLeavesRoomForSingleJobs() {
         AtomicInteger taken = new AtomicInteger();

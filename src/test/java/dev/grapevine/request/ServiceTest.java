@@ -484,6 +484,7 @@ class ServiceTest {
         assertThat(errorOf(call, Duration.ofSeconds(1))).isInstanceOf(OutcomeUnknownException.class);
     }
 
+    @Tag("ci")
     @Test
     void callsThatAwaitALinkWhenTheirNodeStopsFailAsNotRun() {
         SimulatedCluster large = SimulatedCluster.builder()

@@ -244,6 +244,7 @@ class DefaultMajorityTest {
         assertThat(at.counts(2)).isTrue();
     }
 
+    @Tag("ci")
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 4})
     void aMemberOutsideItsSeedsFoundsNothingAndDoesNotHurryTheRestartedSeed(int seconds) {

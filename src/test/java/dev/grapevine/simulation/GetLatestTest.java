@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -157,6 +158,7 @@ class GetLatestTest {
                 .containsExactly(0, 1, 2);
     }
 
+    @Tag("ci")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aReaderWithABadLinkPaysForItsOwnReads(boolean isLossy) {

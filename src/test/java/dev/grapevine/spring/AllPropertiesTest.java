@@ -288,6 +288,7 @@ class AllPropertiesTest {
         assertThat(warnings(environment)).isEmpty();
     }
 
+    @Tag("ci")
     @ParameterizedTest
     @ValueSource(strings = {"\"%s\"", "'%s'", "%s ", "\u201c%s\u201d"})
     void everyQuotedValueBindsLikeThePlainOne(String quotes) throws ClassNotFoundException {

@@ -35,6 +35,7 @@ class RestartTest extends StoredNodes {
 
     private static final Duration HOUR = Duration.ofHours(1);
 
+    @Tag("ci")
     @ParameterizedTest
     @CsvSource({"EVERY_SECOND, false", "EVERY_SECOND, true", "ALWAYS, false", "NEVER, false"})
     void theWriterAndItsPeerEachRestoreEveryDataTypeExceptPresence(SyncPolicy sync, boolean fromSnapshot) {

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class IdleStoresTest {
@@ -77,6 +78,7 @@ class IdleStoresTest {
         assertThat(stores(Effect.Compared.class, Effect.Compared::store)).hasSize(STORES);
     }
 
+    @Tag("ci")
     @Test
     void aWriteThatEveryRoundOfItsStoreMissedIsRepairedWithinTheLongestInterval() {
         for (String store : List.of("s5", "s5 is new", "a", "z")) {

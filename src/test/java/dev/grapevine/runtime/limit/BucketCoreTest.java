@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The exact requests of one member, whose only peer is played by the test. */
@@ -304,6 +305,7 @@ class BucketCoreTest implements BucketCore.Effects {
         assertThat(ended).isEqualTo(1);
     }
 
+    @Tag("ci")
     @Test
     void aNewMemberGets300000BucketsInSlicesAndIsToldThatItLacksSomeUntilThen() {
         responders = members.subList(0, 1);

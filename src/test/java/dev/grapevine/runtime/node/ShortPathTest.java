@@ -44,6 +44,7 @@ class ShortPathTest {
     private int messages;
     private int jobs;
 
+    @Tag("ci")
     @ParameterizedTest(name = "beside {0} idle maps")
     @ValueSource(ints = {0, 1_000})
     void eachOperationStaysWithinItsStepsAndFrames(int maps) {

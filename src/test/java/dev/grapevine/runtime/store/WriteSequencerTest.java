@@ -52,6 +52,7 @@ class WriteSequencerTest {
         assertAllEndInOrder(i -> this.<Integer>enqueue(Mono.error(failure)).onErrorReturn(failure::equals, i));
     }
 
+    @Tag("ci")
     @Test
     void continuationsOfCallsThatEndImmediatelyCanBlockOnCalls() {
         assertAllEndInOrder(i ->
