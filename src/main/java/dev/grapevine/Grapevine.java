@@ -130,7 +130,7 @@ public interface Grapevine extends AutoCloseable {
     /**
      * Binds the port without joining the cluster. This method is idempotent.
      *
-     * <p>A later call that needs the cluster's state, such as a map's {@code update}, {@linkplain #join() joins} a node with seeds.
+     * <p>A later call that needs the cluster's state, such as a map's {@code update}, {@linkplain #join() joins} the node.
      *
      * <p>The node keeps the JVM alive from this point until {@link #stop()} completes; see
      * {@link GrapevineBuilder#daemon}.

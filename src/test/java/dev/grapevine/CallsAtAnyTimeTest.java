@@ -55,7 +55,7 @@ class CallsAtAnyTimeTest extends LoopbackNodes {
                 new Call("awaitConverged", node -> map(node).awaitConverged(PATIENCE), NOT_BOUND, STOPPED),
                 new Call("update", node -> map(node).update("a", value -> "b"), WAITS, STOPPED),
                 new Call("putIfAbsent", node -> map(node).putIfAbsent("a", "b"), WAITS, STOPPED),
-                new Call("visible put", node -> map(node).withReadYourWrites().put("a", "b"), DONE, STOPPED),
+                new Call("visible put", node -> map(node).withReadYourWrites().put("a", "b"), WAITS, STOPPED),
                 new Call("putAll", node -> map(node).putAll(Map.of("a", "b")), DONE, STOPPED),
                 new Call("removeAll", node -> map(node).removeAll(List.of("a")), DONE, STOPPED),
                 new Call("put for a time", node -> leases(node).put("a", "b", PATIENCE), DONE, STOPPED),

@@ -49,7 +49,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
     @Nullable V get(K key);
 
     /**
-     * Reads a key, and sees every write that has completed through {@link #withReadYourWrites()} on any ready member.
+     * Reads a key, and sees every write that has completed through {@link #withReadYourWrites()} on any member.
      *
      * <p>The first read asks the other members, which grant a lease of 250 ms. Under it, reads are local and emit on
      * the subscribing thread. Steady reads renew the lease in the background. The lease needs a
@@ -298,8 +298,9 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * Returns a view of this map whose writes complete when the other healthy members have applied them, so that a
      * client reads its own write on any of them. This adds a round trip to each call, however many keys it writes.
      *
-     * <p>A write also needs a {@linkplain Replicas#majority majority}. It waits up to 3 minutes until the node is
-     * ready, and fails with {@link NotConfirmedException} if no majority has it 2 s later. It may then still take effect.
+     * <p>A write also needs a {@linkplain Replicas#majority majority}. It waits for the node's start, then up
+     * to 3 minutes until it is ready, and fails with {@link NotConfirmedException} if no majority has it 2 s later. It may
+     * then still take effect.
      *
      * <p>The wait for the other members ends after about 250 ms. A member that has let it run out is not waited for
      * until it has caught up, or for 3 s, and neither is one whose link is not
@@ -309,8 +310,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * <p>On a member that was skipped, {@link #get} may return the old value, but {@link #getLatest} does not: a member
      * is never skipped while it holds a read lease.
      *
-     * <p>A write before the join does not wait, and readers see it after the initial sync. A member with the sync policy
-     * {@code ALWAYS} answers when the write is on its disk.
+     * <p>A member with the sync policy {@code ALWAYS} answers when the write is on its disk.
      *
      * @return a view of the same map, which keeps the other options of this one
      */

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -164,15 +165,42 @@ class JoinerWritesTest {
     @Test
     void aWriteThatFollowsAnUpdateFromBeforeTheBindDoesNotDeadlockTheStart() {
         map(joiner).update("c", value -> value + "!").subscribe();
-        completes(
-                1,
-                map(joiner)
-                        .withReadYourWrites()
-                        .put("c", "early")
-                        .then(map(joiner).putAll(Map.of("c", "bulk"))));
+        completes(1, map(joiner).put("c", "early").then(map(joiner).putAll(Map.of("c", "bulk"))));
         completes(2000, joiner.bind().then(map(joiner).put("c", "last")).then(joiner.join()));
 
         assertThat(map(first).get("c")).isEqualTo("last");
+    }
+
+    @Test
+    void aVisibleWriteFromBeforeTheStartCompletesWhenOtherMembersReadIt() {
+        ReplicatedMap<String, String> visible = map(joiner).withReadYourWrites();
+        Mono<Void> writes = Mono.when(
+                visible.put("a", "new").then(assertLatest("a", "new")),
+                visible.remove("b").then(assertLatest("b", null)));
+
+        completes(10_000, Mono.when(writes, joiner.start()));
+    }
+
+    @Test
+    void aVisibleWriteBetweenBindAndJoinCompletesWhenOtherMembersReadIt() {
+        Mono<Void> put = map(joiner).withReadYourWrites().put("a", "new");
+
+        completes(10_000, joiner.bind().then(put).then(assertLatest("a", "new")).then(joiner.join()));
+    }
+
+    @Test
+    void aNodeWithoutSeedsJoinsForACallThatNeedsAMajority() {
+        Grapevine writer = builder().build();
+        Grapevine counter = builder().build();
+
+        completes(1000, writer.bind().then(map(writer).withReadYourWrites().put("a", "1")));
+        completes(1000, counter.bind().then(counter.atomicMap("n", Codecs.utf8()).put("a", "1")));
+    }
+
+    private Mono<Void> assertLatest(String key, @Nullable String expected) {
+        return Mono.defer(() -> map(first).getLatest(key))
+                .doOnSuccess(value -> assertThat(value).isEqualTo(expected))
+                .then();
     }
 
     @Test

@@ -157,15 +157,19 @@ public final class Ingress implements PublishIngress, WriteIngress {
         earlyWrite = onWrite;
     }
 
-    /** Makes the calls that wait for the bind wait for the sync too. Their callers cannot be those that start the node. */
-    public void expectInitialSync(Runnable join) {
+    /** Sets the action of {@link #joinEarly}, which must be idempotent. */
+    public void onEarlyJoin(Runnable join) {
         earlyJoin = join;
+    }
+
+    /** Makes the calls that wait for the bind wait for the sync too. Their callers cannot be those that start the node. */
+    public void expectInitialSync() {
         joined = syncBegun.asMono().or(stopped.asMono());
     }
 
     @Override
     public void joinEarly() {
-        if (isBound() && !syncGate.hasJoined()) {
+        if (isBound()) {
             earlyJoin.run();
         }
     }
@@ -277,7 +281,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
     public Mono<Void> bound() {
         return Mono.defer(() -> {
             Mono<Void> joining = isBound() ? Mono.empty() : joined;
-            return watched("a write that returns a result", whenOpen(open -> joining));
+            return watched("a write", whenOpen(open -> joining));
         });
     }
 

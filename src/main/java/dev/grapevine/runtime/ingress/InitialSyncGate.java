@@ -61,10 +61,6 @@ final class InitialSyncGate {
         }
     }
 
-    boolean hasJoined() {
-        return state.get() != State.NOT_JOINED;
-    }
-
     /** Returns whether a write has to go through {@link #pass}. */
     boolean concerns(WriteScope scope) {
         State current = state.get();

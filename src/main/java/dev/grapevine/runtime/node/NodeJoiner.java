@@ -20,17 +20,22 @@ public final class NodeJoiner {
     private final NodeComponents node;
     private final NodeStatus status;
     private final LocalMember self;
+    private volatile boolean isJoinDue;
 
     public NodeJoiner(NodeComponents node) {
         this.node = node;
         this.status = node.status();
         this.self = node.self();
+        node.ingress().onEarlyJoin(this::joinEarly);
         if (mayHaveCluster()) {
-            node.ingress().expectInitialSync(this::joinEarly);
+            node.ingress().expectInitialSync();
         }
     }
 
     private void joinEarly() {
+        if (isJoinDue || status.isLeaving()) {
+            return;
+        }
         holdWrites();
         try {
             Objects.requireNonNull(status.bound()).scheduler().schedule(this::enter);
@@ -41,6 +46,7 @@ public final class NodeJoiner {
 
     /** Makes removals and updates wait for the initial sync, once the join no longer depends on their callers. */
     public void holdWrites() {
+        isJoinDue = true;
         if (mayHaveCluster()) {
             node.ingress().beginInitialSync();
         }

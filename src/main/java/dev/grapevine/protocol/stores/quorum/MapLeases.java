@@ -11,7 +11,6 @@ import dev.grapevine.protocol.peer.PeerView;
 import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effect.Confirmed.Verdict;
-import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.LinkDemand;
 import dev.grapevine.protocol.stores.quorum.PendingCall.Part;
@@ -123,7 +122,7 @@ final class MapLeases {
         // After a partition, a voter that this member has not met again may hold a lease that omits it.
         boolean mayMissReader = lease.hasJustJoined(now.nanos()) && votes.by.size() + 1 < tracker.voters();
         Verdict verdict;
-        if (!needsMajority(call) || !cluster.hasReached(Phase.JOINED)) {
+        if (!needsMajority(call)) {
             verdict = Verdict.DONE;
         } else if (!tracker.isReady() && !tracker.hasLeft() && now.nanos() - call.startedAt < READY_WAIT_NANOS) {
             call.limitFrom = now.nanos();
