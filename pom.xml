@@ -1194,7 +1194,6 @@
       <id>ci</id>
       <properties>
         <grapevine.tier>ci</grapevine.tier>
-        <test.jvm.simulations>-XX:TieredStopAtLevel=4</test.jvm.simulations>
         <grapevine.ci.phase>integration-test</grapevine.ci.phase>
         <grapevine.released.phase>process-test-classes</grapevine.released.phase>
         <grapevine.brief>false</grapevine.brief>
