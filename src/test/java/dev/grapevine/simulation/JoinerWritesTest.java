@@ -194,7 +194,8 @@ class JoinerWritesTest {
         Grapevine counter = builder().build();
 
         completes(1000, writer.bind().then(map(writer).withReadYourWrites().put("a", "1")));
-        completes(1000, counter.bind().then(counter.atomicMap("n", Codecs.utf8()).put("a", "1")));
+        completes(
+                1000, counter.bind().then(counter.atomicMap("n", Codecs.utf8()).put("a", "1")));
     }
 
     private Mono<Void> assertLatest(String key, @Nullable String expected) {

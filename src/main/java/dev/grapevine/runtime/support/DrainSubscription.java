@@ -243,6 +243,7 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
     /** Returns the number of elements emitted. */
     private long drain() {
         if (terminated) {
+            clear(); // an element that was in flight during the cancellation may have been queued since
             return 0;
         }
         Throwable invalid = invalidRequest;

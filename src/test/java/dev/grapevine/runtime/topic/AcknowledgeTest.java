@@ -37,6 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
+import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
@@ -136,6 +137,26 @@ class AcknowledgeTest {
         acknowledging.tick();
 
         assertThat(clockReads).isOne();
+    }
+
+    @Test
+    void aSubscriptionThatIsCancelledDuringADeliveryIsReleased() {
+        Disposable.Swap subscription = Disposables.swap();
+        channel = channel(new Lengths() {
+            @Override
+            public String decode(Bytes bytes) {
+                subscription.dispose();
+                return super.decode(bytes);
+            }
+        });
+        subscription.update(told(OPTIONS).subscribe());
+        publish(1, "a");
+        clockReads = 0;
+
+        acknowledging.tick();
+
+        assertThat(subscription.isDisposed()).isTrue();
+        assertThat(clockReads).isZero();
     }
 
     @Test
@@ -513,7 +534,7 @@ class AcknowledgeTest {
     }
 
     /** Says of each message how long it is, and a blank. */
-    private static final class Lengths implements Codec<String> {
+    private static class Lengths implements Codec<String> {
         @Override
         public String name() {
             return "lengths";
