@@ -16,11 +16,11 @@ class FaultCostProcessTest {
 
     private static final boolean IS_FULL = TestScale.size(0, 1) == 1;
 
-    /** The cluster in partial-view mode takes longest, so only the third tier measures it. */
+    /** The large clusters take longest, so only the third tier measures them. */
     @Test
     void noFaultCostsMoreThanOnARelease() throws Exception {
         List<Scenario> scenarios = Scenario.all().stream()
-                .filter(scenario -> IS_FULL || scenario.topology() != Topology.PARTIAL_VIEW)
+                .filter(scenario -> IS_FULL || scenario.topology().members <= 3)
                 .toList();
         CostTable recorded = CostTable.read();
 

@@ -29,6 +29,7 @@ import reactor.test.StepVerifier;
 import reactor.util.function.Tuple2;
 
 /** Leases over sockets and on real threads. */
+@Tag("ci")
 @Tag("real-time")
 class BlockingWorkTest {
 
@@ -103,7 +104,6 @@ class BlockingWorkTest {
     }
 
     @Test
-    @Tag("ci")
     void cancelledWorkThatOnlyPollsItsLeaseEnds() {
         CountDownLatch started = new CountDownLatch(1);
         brieflyAt(0)
@@ -188,7 +188,6 @@ class BlockingWorkTest {
     }
 
     @Test
-    @Tag("ci")
     void workThatCompletesOnAnotherSchedulerIsReleasedBeforeItsCallCompletes() {
         Mono<Integer> one = Mono.fromCallable(() -> 1).subscribeOn(Schedulers.boundedElastic());
         Mono<Integer> first = Flux.range(0, 10)
@@ -326,7 +325,6 @@ class BlockingWorkTest {
     }
 
     @Test
-    @Tag("ci")
     void callsThatAreCancelledAtAnyPointLeaveTheLeaseFree() {
         Flux.range(0, TestScale.size(300, 3_000))
                 .flatMap(

@@ -26,6 +26,7 @@ import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 
 /** Large and numerous jobs over real sockets, with default settings. */
+@Tag("ci")
 @Tag("real-time")
 class QueueLoadTest {
 

@@ -20,7 +20,7 @@ class SeedReplayTest {
     /** The other JVM is that of {@code JAVA_HOME_25}, which CI sets. */
     @Test
     void aSeedTakesTheSameStepsWithAnotherJdkCollectorAndHeap(@TempDir Path directory) throws Exception {
-        int seeds = TestScale.size(3, 50);
+        int seeds = TestScale.size(2, 50);
         String home = System.getenv().getOrDefault("JAVA_HOME_25", System.getProperty("java.home"));
         Path output = directory.resolve("output");
         Process other = new ProcessBuilder(

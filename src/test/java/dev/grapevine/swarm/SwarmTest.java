@@ -50,7 +50,7 @@ class SwarmTest {
 
     @Test
     void theGuaranteesHoldForRandomFeaturesSettingsAndFaults() {
-        Seeds.run("SwarmTest", FIRST_SEED, TestScale.seeds(40, 2_000), seed -> verify(PlanGenerator.mixed(seed)));
+        Seeds.run("SwarmTest", FIRST_SEED, TestScale.seeds(20, 2_000), seed -> verify(PlanGenerator.mixed(seed)));
     }
 
     @Test
