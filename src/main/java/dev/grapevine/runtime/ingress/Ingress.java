@@ -77,6 +77,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
     private final InitialSyncGate syncGate;
     private final AtomicBoolean stopping = new AtomicBoolean();
     private final Sinks.Empty<Void> stopped = Sinks.empty();
+    private final Sinks.Empty<Void> hasOpened = Sinks.empty();
     private final Sinks.Empty<Void> syncBegun = Sinks.empty();
 
     /** Guards the two pre-bind buffers, and changes of {@link #stages} and {@link #closed}. */
@@ -149,6 +150,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
             stages = opened;
         }
         buffered.forEach(early -> commands.accept(new Input.Backdated(early.write.input(), early.wallMillis)));
+        hasOpened.tryEmitEmpty();
     }
 
     /** Reports the calls that wait for the bind, and the application's stores that are written before it. */
@@ -280,7 +282,8 @@ public final class Ingress implements PublishIngress, WriteIngress {
     @Override
     public Mono<Void> bound() {
         return Mono.defer(() -> {
-            Mono<Void> joining = isBound() ? Mono.empty() : joined;
+            // A waiting call is released just before isBound() changes.
+            Mono<Void> joining = isBound() ? Mono.empty() : hasOpened.asMono().then(joined);
             return watched("a write", whenOpen(open -> joining));
         });
     }

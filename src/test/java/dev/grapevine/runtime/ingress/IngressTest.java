@@ -57,6 +57,15 @@ class IngressTest {
     }
 
     @Test
+    void aCallThatWaitedForTheBindFindsTheNodeBound() {
+        StepVerifier.create(submissions.bound().then(Mono.fromSupplier(submissions::isBound)))
+                .then(() -> submissions.open(admission))
+                .expectNext(true)
+                .expectComplete()
+                .verify(Duration.ofSeconds(10));
+    }
+
+    @Test
     void theFlowsOfAPatternThatRunsOutOfCreditAgainAreParkedInLinearTime() {
         int flows = 500;
         AtomicInteger checks = new AtomicInteger();
