@@ -424,10 +424,15 @@
       <artifactId>r2dbc-postgresql</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- For suspending handlers, which Spring invokes: the library does not compile against Kotlin. -->
+    <!-- For suspending handlers and data classes: the library does not compile against Kotlin. -->
     <dependency>
       <groupId>org.jetbrains.kotlin</groupId>
       <artifactId>kotlin-reflect</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>tools.jackson.module</groupId>
+      <artifactId>jackson-module-kotlin</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -875,6 +880,7 @@
               <includes>**/*SpringCloudTest.java</includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.jetbrains.kotlin*:*</classpathDependencyExclude>
+                <classpathDependencyExclude>tools.jackson.module:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:spring-boot-micrometer-tracing*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:spring-boot-opentelemetry</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:micrometer-tracing*</classpathDependencyExclude>
@@ -891,6 +897,7 @@
               <includes>**/*TracerTest.java</includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.jetbrains.kotlin*:*</classpathDependencyExclude>
+                <classpathDependencyExclude>tools.jackson.module:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.cloud:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
               </classpathDependencyExcludes>
@@ -933,6 +940,7 @@
               <includes>**/*OldVersionsTest.java</includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.jetbrains.kotlin*:*</classpathDependencyExclude>
+                <classpathDependencyExclude>tools.jackson.module:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework*:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.netty:*</classpathDependencyExclude>

@@ -433,7 +433,10 @@ class ApiBlockHoundTest {
                 cluster,
                 map,
                 emits("v", key -> node.map("m", TEXT).get("k")),
-                emits("v", key -> map.withStrictReads().snapshot().get("k")),
+                emits("v", key -> map.withLenientReads()
+                        .withStrictReads()
+                        .snapshot()
+                        .get("k")),
                 emits("v", key -> map.getLatest("k")),
                 emits(true, key -> map.containsKey("k") && map.size() > 0),
                 emits(List.of("v"), key -> map.siblings("k")),
@@ -481,7 +484,10 @@ class ApiBlockHoundTest {
                 cluster,
                 presence,
                 emits(1, key -> node.presence("p", TEXT, TEXT).get("k").size()),
-                emits(false, key -> presence.snapshot().isEmpty()),
+                emits(false, key -> presence.withLenientReads()
+                        .withStrictReads()
+                        .snapshot()
+                        .isEmpty()),
                 emits(key -> presence.changes()),
                 key -> presence.enter(key, "v").then(presence.leave(key)),
                 key -> presence.enter(key, "v", Replicas.all(), PATIENCE),
@@ -522,7 +528,7 @@ class ApiBlockHoundTest {
                 cluster,
                 register,
                 key -> node.register("r", TEXT).get(),
-                emits(key -> register.siblings()),
+                emits(key -> register.withLenientReads().withStrictReads().siblings()),
                 emits(key -> register.changes()),
                 key -> register.set(key).then(register.clear()));
     }

@@ -42,6 +42,38 @@ public interface Codec<T> {
     T decode(Bytes bytes);
 
     /**
+     * Encodes a value that an {@code update} or {@code compareAndSet} has derived from a stored one. A format that can
+     * hold fields of other versions overrides this to keep them.
+     *
+     * @param stored the bytes that are replaced, which this codec has decoded
+     * @param value the new value
+     * @return the encoded value; by default that of {@link #encode}
+     * @throws RuntimeException if the value cannot be encoded
+     */
+    default Bytes encodeUpdate(Bytes stored, T value) {
+        return encode(value);
+    }
+
+    /**
+     * Returns whether stored bytes hold the value that a {@code compareAndSet} expects.
+     *
+     * <p>By default it compares the {@linkplain #forKeys() canonical encodings} of both values. {@code equals} decides
+     * only if the stored value encodes differently twice, as with a codec that encrypts.
+     *
+     * @param stored the bytes, which this or another version of the codec wrote
+     * @param expected the expected value
+     * @return whether they match
+     * @throws RuntimeException if the bytes cannot be decoded, or a value cannot be encoded
+     */
+    default boolean matches(Bytes stored, T expected) {
+        Codec<T> canonical = forKeys();
+        T value = decode(stored);
+        Bytes encoded = canonical.encode(value);
+        return encoded.equals(canonical.encode(expected))
+                || (!encoded.equals(canonical.encode(decode(stored))) && value.equals(expected));
+    }
+
+    /**
      * Returns the codec for keys and set elements, which are compared by their bytes.
      *
      * <p>It has the same name, encodes equal values as equal bytes, and decodes everything that this codec wrote.

@@ -3,15 +3,23 @@ package dev.grapevine.codec;
 import dev.grapevine.bytes.Bytes;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
-import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.exc.InvalidDefinitionException;
+import tools.jackson.databind.exc.InvalidTypeIdException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -19,8 +27,13 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * <p>Values are decoded as the type that the receiver declares. Class names are neither sent nor read from the network.
  *
+ * <p>A value comes back as it was written, or its write fails. The first value that contains a class is read back, and
+ * an object is refused if none of its fields would be written. Dates keep their offset and zone, final fields are
+ * restored, and Jackson's Kotlin module is used if it is present. The application's mapper is not changed.
+ *
  * <p>Fields can be added and removed between versions. Unknown properties are ignored, unless the mapper is configured
- * to reject them. A missing property gets its default, such as {@code null}, {@code 0} or {@code false}.
+ * to reject them, and {@linkplain #encodeUpdate an update} keeps them. A missing property gets its default, such as
+ * {@code null}, {@code 0} or {@code false}.
  *
  * <p>An instance of a subclass is written with the properties that the subclass adds. It is written as the declared type
  * if a reader of that type could be affected: in keys, if the mapper rejects unknown properties, and if the subclass
@@ -29,27 +42,36 @@ import tools.jackson.databind.json.JsonMapper;
  * <p>Maps and sets are written in iteration order, except {@linkplain #forKeys() in keys}.
  *
  * <p>A missing constructor argument that is marked as required with {@code JsonProperty} fails the decoding. The codec
- * overrides {@code FAIL_ON_NULL_FOR_PRIMITIVES}, without changing the application's mapper.
+ * overrides {@code FAIL_ON_NULL_FOR_PRIMITIVES}.
  *
  * <p>In a key type, declare a set as {@code Set}: in a {@code Collection} or {@code Object} field, it decodes as a
- * list. Adding or removing a field of a key type changes the keys.
+ * list. A date in a key keeps its offset, but not its zone. Adding or removing a field of a key type changes the keys.
  *
  * @param <T> the value type
  */
 public final class JsonCodec<T> implements Codec<T> {
 
     private final String name;
-    private final JsonMapper mapper;
+    private final JsonMappers mappers;
+    private final JavaType type;
     private final ObjectWriter writer;
     private final ObjectReader reader;
     private final boolean writesSubclasses;
+
+    /** The classes of the objects in values that have been read back. */
+    private final Set<Class<?>> verified = ConcurrentHashMap.newKeySet();
+
     private volatile @Nullable Codec<T> keyCodec;
 
-    private JsonCodec(JsonMapper mapper, JavaType type) {
-        this(
-                mapper,
-                type,
-                mayHaveSubclasses(type) && !mapper.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES));
+    private JsonCodec(JsonMapper application, JavaType type) {
+        this.name = "json:" + type.toCanonical();
+        this.mappers = JsonMappers.of(application);
+        this.type = type;
+        ObjectWriter typed = mappers.values().writerFor(type);
+        this.writer = ZonedDates.isUntyped(type) ? typed.withAttribute(ZonedDates.UNTYPED, true) : typed;
+        this.reader = reader(mappers.values(), type);
+        this.writesSubclasses =
+                mayHaveSubclasses(type) && !application.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
     }
 
     /** Jackson itself looks at the class of an {@code Object} and of a container's elements. */
@@ -57,14 +79,10 @@ public final class JsonCodec<T> implements Codec<T> {
         return !(type.isFinal() || type.isEnumType() || type.isJavaLangObject() || type.isContainerType());
     }
 
-    private JsonCodec(JsonMapper mapper, JavaType type, boolean writesSubclasses) {
-        this.writesSubclasses = writesSubclasses;
-        this.name = "json:" + type.toCanonical();
-        this.mapper = mapper;
-        this.writer = mapper.writerFor(type);
+    private static ObjectReader reader(JsonMapper mapper, JavaType type) {
         ObjectReader strict = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
         // Jackson treats a missing constructor argument as null, which would reject every added primitive field.
-        this.reader = type.isPrimitive() ? strict : strict.without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
+        return type.isPrimitive() ? strict : strict.without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
     }
 
     /**
@@ -114,41 +132,72 @@ public final class JsonCodec<T> implements Codec<T> {
      *
      * @throws tools.jackson.core.JacksonException if the mapper cannot write the value, or could not read it back
      *     because a property name contains an unpaired surrogate
-     * @throws IllegalArgumentException if the value is written as JSON {@code null}, which {@link #decode} rejects
+     * @throws IllegalArgumentException if JSON cannot carry a class of the value, or the value is written as JSON
+     *     {@code null}, which {@link #decode} rejects
      */
     @Override
     public Bytes encode(T value) {
-        byte[] declared;
+        List<Class<?>> unverified = new ArrayList<>();
+        BiConsumer<Object, JsonGenerator> collector = (source, out) -> {
+            if (!verified.contains(source.getClass())) {
+                unverified.add(source.getClass());
+            }
+        };
+        Bytes json = validated(SourceTracer.write(writerOf(value), value, collector));
+        if (!unverified.isEmpty() || verified.isEmpty()) {
+            readBack(json);
+            verified.addAll(unverified);
+            verified.add(type.getRawClass());
+        }
+        return json;
+    }
+
+    private void readBack(Bytes json) {
         try {
-            declared = writer.writeValueAsBytes(value);
+            decode(json);
         } catch (JacksonException failure) {
-            throw JsonFaultLocator.locate(failure);
+            JavaType culprit = failure instanceof InvalidDefinitionException invalid
+                    ? invalid.getType()
+                    : failure instanceof InvalidTypeIdException unknown ? unknown.getBaseType() : null;
+            throw new CodecException("A value of " + type.toCanonical() + " cannot be read back from JSON: "
+                    + CodecException.describe(failure) + ". " + remedy(culprit == null ? type : culprit));
         }
-        boolean isSubclass =
-                writesSubclasses && value != null && !reader.getValueType().hasRawClass(value.getClass());
-        return validated(isSubclass ? withAddedProperties(value, declared) : declared);
     }
 
-    /** Returns the JSON of the value's own class if that only adds properties, which readers of the type ignore. */
-    private byte[] withAddedProperties(T value, byte[] declared) {
+    private static String remedy(JavaType culprit) {
+        return culprit.isAbstract() && !culprit.isContainerType()
+                ? subtypeRemedy(culprit.getRawClass())
+                : "Make " + culprit.toCanonical() + " a record, or give it a default constructor or a @JsonCreator."
+                        + " Lombok's builders need @Jacksonized, and Kotlin needs jackson-module-kotlin";
+    }
+
+    static String subtypeRemedy(Class<?> declared) {
+        return "Annotate " + declared.getName() + " with @JsonTypeInfo, and with @JsonSubTypes unless it is sealed";
+    }
+
+    /** Returns the writer of the value's own class if that only adds properties, which readers of the type ignore. */
+    private ObjectWriter writerOf(T value) {
+        if (!writesSubclasses || value == null || type.hasRawClass(value.getClass())) {
+            return writer;
+        }
         try {
-            byte[] actual = mapper.writeValueAsBytes(value);
-            return Arrays.equals(actual, declared) || isExtension(mapper.readTree(actual), mapper.readTree(declared))
-                    ? actual
-                    : declared;
+            JsonMapper mapper = mappers.values();
+            JsonNode actual = JsonTree.parse(mapper, mapper.writeValueAsBytes(value));
+            JsonNode declared = JsonTree.parse(mapper, writer.writeValueAsBytes(value));
+            boolean isExtension = actual.isObject()
+                    && declared.isObject()
+                    && actual.properties().containsAll(declared.properties());
+            return isExtension ? mapper.writer() : writer;
         } catch (JacksonException unwritable) {
-            return declared; // such as a proxy, whose own properties are not data
+            return writer; // such as a proxy, whose own properties are not data
         }
     }
 
-    private static boolean isExtension(JsonNode actual, JsonNode declared) {
-        return actual.isObject() && declared.isObject() && actual.properties().containsAll(declared.properties());
-    }
-
-    private Bytes validated(byte[] json) {
+    Bytes validated(byte[] json) {
         String text = new String(json, StandardCharsets.ISO_8859_1); // the cheapest decoding for a search
         if (text.contains("\\u")) {
-            parse(json);
+            // Jackson writes an unpaired surrogate as an escape, but cannot read that escape back in a property name.
+            JsonTree.parse(mappers.values(), json);
         }
         Bytes bytes = Bytes.wrap(json);
         if (text.equals("null")) {
@@ -157,13 +206,73 @@ public final class JsonCodec<T> implements Codec<T> {
         return bytes;
     }
 
-    /** Jackson writes an unpaired surrogate as an escape, but cannot read that escape back in a property name. */
-    private void parse(byte[] json) {
-        try (JsonParser parser = mapper.createParser(json)) {
-            while (parser.nextToken() != null) {
-                // the parser throws on invalid input
+    /**
+     * Encodes a value, and keeps the stored fields that this version does not know.
+     *
+     * <p>An object keeps them while it is of the same class, and under the same property or map key. An element of a
+     * collection keeps them only if its known fields are unchanged.
+     *
+     * @return {@code stored} if the value is unchanged
+     */
+    @Override
+    public Bytes encodeUpdate(Bytes stored, T value) {
+        Bytes next = encode(value);
+        if (next.equals(stored)) {
+            return stored;
+        }
+        T current = decode(stored);
+        byte[] again = writer.writeValueAsBytes(current);
+        if (Bytes.wrap(again).equals(stored) && !isPermutation(again, next.toArray())) {
+            return next; // nothing is unknown, and more than the order has changed
+        }
+        UnknownFields unknown = new UnknownFields();
+        JsonTree before = tree(inspect(unknown, stored, current));
+        JsonTree after = tree(value);
+        if (before.orderedContent(before.root()).equals(after.orderedContent(after.root()))) {
+            return stored;
+        }
+        return unknown.isEmpty()
+                ? next
+                : Bytes.wrap(
+                        JsonMapper.shared().writeValueAsBytes(new UnknownFieldMerger(unknown, before, after).merge()));
+    }
+
+    @SuppressWarnings("unchecked")
+    private T inspect(UnknownFields unknown, Bytes stored, T decoded) {
+        try {
+            return (T) unknown.read(reader(mappers.inspecting(), type), stored);
+        } catch (JacksonException readAsPlain) {
+            return decoded;
+        }
+    }
+
+    static boolean isPermutation(byte[] one, byte[] other) {
+        if (one.length != other.length) {
+            return false;
+        }
+        int[] surplus = new int[256];
+        for (int index = 0; index < one.length; index++) {
+            surplus[one[index] & 0xff]++;
+            surplus[other[index] & 0xff]--;
+        }
+        for (byte each : one) {
+            if (surplus[each & 0xff] != 0) {
+                return false;
             }
         }
+        return true;
+    }
+
+    /** Compares the fields that this version knows, and ignores the order of maps and sets. */
+    @Override
+    public boolean matches(Bytes stored, T expected) {
+        T value = decode(stored);
+        return new JsonMatcher(tree(expected), tree(value), tree(decode(stored)), value.equals(expected))
+                .matches(JsonTree.parse(mappers.values(), stored.toArray()));
+    }
+
+    private JsonTree tree(T value) {
+        return new JsonTree(mappers.values(), writerOf(value), value);
     }
 
     /**
@@ -178,7 +287,7 @@ public final class JsonCodec<T> implements Codec<T> {
         try {
             value = bytes.read((array, offset, length) -> reader.readValue(array, offset, length));
         } catch (JacksonException failure) {
-            throw JsonFaultLocator.locate(failure);
+            value = decodePlain(bytes.toArray()).orElseThrow(() -> JsonFaultLocator.locate(failure));
         }
         if (value == null) {
             throw new CodecException("JSON null is not a valid value for codec " + name);
@@ -187,21 +296,41 @@ public final class JsonCodec<T> implements Codec<T> {
     }
 
     /**
+     * Reads what only the application's own mapper can, such as a constant final field of an abstract type, which it
+     * skips. The result counts only if no stored property has changed.
+     */
+    private Optional<T> decodePlain(byte[] json) {
+        try {
+            JsonMapper plain = mappers.plain();
+            T value = reader(plain, type).readValue(json);
+            JsonNode again = JsonTree.parse(plain, writer.writeValueAsBytes(value));
+            return agrees(JsonTree.parse(plain, json), again) ? Optional.ofNullable(value) : Optional.empty();
+        } catch (RuntimeException undecodable) {
+            return Optional.empty();
+        }
+    }
+
+    private static boolean agrees(JsonNode stored, JsonNode again) {
+        if (stored.isArray() && again.isArray() && stored.size() == again.size()) {
+            return IntStream.range(0, stored.size()).allMatch(index -> agrees(stored.get(index), again.get(index)));
+        }
+        return stored.isObject() && again.isObject()
+                ? stored.propertyNames().stream()
+                        .allMatch(name -> !again.has(name) || agrees(stored.get(name), again.get(name)))
+                : stored.equals(again);
+    }
+
+    /**
      * Returns a codec that sorts maps and sets: in natural order if their keys or elements are mutually comparable, and
      * by their encoded form otherwise. A custom serializer that iterates over a map or set must sort it itself.
      *
-     * @return this codec if the type can neither contain a map or set nor have subclasses
+     * @return the codec of keys
      */
     @Override
     public Codec<T> forKeys() {
         Codec<T> codec = keyCodec;
         if (codec == null) { // threads that race here create equivalent codecs
-            JavaType type = reader.getValueType();
-            if (UnorderedTypeDetector.detect(mapper, type)) {
-                codec = new KeyCodec();
-            } else {
-                codec = writesSubclasses ? new JsonCodec<>(mapper, type, false) : this;
-            }
+            codec = new JsonKeyCodec<>(this, mappers.plain(), type).forKeys();
             keyCodec = codec;
         }
         return codec;
@@ -210,49 +339,5 @@ public final class JsonCodec<T> implements Codec<T> {
     @Override
     public String toString() {
         return name;
-    }
-
-    private final class KeyCodec implements Codec<T> {
-        private final CanonicalJsonWriter canonical = new CanonicalJsonWriter(mapper, reader.getValueType());
-
-        @Override
-        public String name() {
-            return name;
-        }
-
-        @Override
-        public Bytes encode(T value) {
-            return validated(inDecodedOrder(canonical.write(value)));
-        }
-
-        /**
-         * A record in an {@code Object} field decodes as a map, which sorts differently. Both must be the same key, so
-         * the order of the decoded form wins. If decoding changes more than the order, that could merge distinct keys.
-         */
-        private byte[] inDecodedOrder(byte[] json) {
-            byte[] again;
-            try {
-                again = canonical.write(decode(Bytes.wrap(json)));
-            } catch (RuntimeException undecodable) {
-                return json; // still usable for look-ups; decode reports the error
-            }
-            return Arrays.equals(json, again) || Arrays.equals(sorted(json), sorted(again)) ? again : json;
-        }
-
-        private static byte[] sorted(byte[] bytes) {
-            byte[] copy = bytes.clone();
-            Arrays.sort(copy);
-            return copy;
-        }
-
-        @Override
-        public T decode(Bytes bytes) {
-            return JsonCodec.this.decode(bytes);
-        }
-
-        @Override
-        public String toString() {
-            return name;
-        }
     }
 }

@@ -15,6 +15,9 @@ import reactor.core.publisher.Mono;
  * A write that would exceed the memory budget fails with a {@link StateFullException}, and a call that needs a value
  * which cannot be decoded with an {@link UnreadableEntryException}. Neither changes the key.
  *
+ * <p>With JSON, {@code update} and {@code compareAndSet} {@linkplain dev.grapevine.codec.JsonCodec#encodeUpdate keep the stored fields}
+ * that this version of the application does not know. {@code put} replaces everything.
+ *
  * @param <K> the key type
  * @param <V> the value type
  * @since 0.9.0
@@ -69,8 +72,8 @@ public interface AtomicMap<K, V> {
     Mono<V> putIfAbsent(K key, V value, Duration timeToLive);
 
     /**
-     * Replaces a value that is equal to the expected one, or has the same encoding. An existing key keeps its expiry
-     * time, and a new one gets the map's time to live.
+     * Replaces a value that has the {@linkplain dev.grapevine.codec.Codec#matches same canonical encoding} as the
+     * expected one. An existing key keeps its expiry time, and a new one gets the map's time to live.
      *
      * @param key the key
      * @param expected the expected value, or null for an absent key

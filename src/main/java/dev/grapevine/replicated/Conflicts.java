@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * not return, provided that a member with the map open held both writes. Under the other policies, each value expires
  * separately.
  *
- * <p>A merge skips values that cannot be decoded. With strict reads, such a value makes the result unreadable.
+ * <p>A value that cannot be decoded makes the result of a merge unreadable. With lenient reads, it is skipped.
  *
  * @param <V> type of the values
  */

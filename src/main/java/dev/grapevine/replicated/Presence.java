@@ -87,4 +87,21 @@ public interface Presence<K, V> extends Replicated {
      * @return an independent stream per subscriber, like {@link ReplicatedMap#changes()}
      */
     Flux<PresenceChange<K, V>> changes();
+
+    /**
+     * Returns a view whose {@link #get} and {@link #snapshot} throw {@link UnreadableEntryException} for a value that the codec cannot
+     * decode, and whose stream skips it. This is the default.
+     *
+     * @return a view of the same presence
+     * @since 0.10.0
+     */
+    Presence<K, V> withStrictReads();
+
+    /**
+     * Returns a view that treats a value that the codec cannot decode as absent.
+     *
+     * @return a view of the same presence
+     * @since 0.10.0
+     */
+    Presence<K, V> withLenientReads();
 }

@@ -43,8 +43,9 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * Returns the local value of a key without blocking.
      *
      * @param key the key
-     * @return the value, or null if there is none. Without {@link #withStrictReads()}, also null if the codec cannot
-     *     decode it
+     * @return the value, or null if there is none
+     * @throws UnreadableEntryException if the codec cannot decode the value, unless reads are
+     *     {@linkplain #withLenientReads() lenient}
      */
     @Nullable V get(K key);
 
@@ -197,6 +198,9 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * <p>If other members write the key concurrently, one of the writes wins. Use a {@link ReplicatedCounter} or
      * {@link ReplicatedSet} to avoid lost updates.
      *
+     * <p>With JSON, the new value {@linkplain dev.grapevine.codec.JsonCodec#encodeUpdate keeps the stored fields} that
+     * this version of the application does not know.
+     *
      * <p>An entry with a time to live restarts its own duration. Returning an unchanged value is a {@link #touch}.
      * Without a time to live it writes nothing, unless it resolves concurrent values.
      *
@@ -318,7 +322,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
 
     /**
      * Returns a view of this map that never treats a value as absent because the codec cannot decode it, as happens
-     * when a newer version of the application has written it.
+     * when a newer version of the application has written it. This is the default.
      *
      * <p>{@link #get}, {@link #siblings}, {@link #snapshot} and {@link #startingWith} throw
      * {@link UnreadableEntryException} for such a value. {@link #changes()} and {@link #watch()} skip it and continue,
@@ -329,14 +333,22 @@ public interface ReplicatedMap<K, V> extends Replicated {
     ReplicatedMap<K, V> withStrictReads();
 
     /**
+     * Returns a view of this map whose reads treat a value that the codec cannot decode as absent, as suits a cache.
+     * Its streams report a key whose value becomes undecodable as removed.
+     *
+     * @return a view of the same map, which keeps the other options of this one
+     * @since 0.10.0
+     */
+    ReplicatedMap<K, V> withLenientReads();
+
+    /**
      * Emits each existing entry and then every change.
      *
      * <p>Changes are conflated by key: a slow subscriber may miss intermediate changes, but never the latest one.
      * Unbounded demand is safe.
      *
      * @return an independent stream per subscriber. Subscribers are called on a delivery thread, where they may block.
-     *     Entries that the codec cannot decode are skipped and counted; a key whose value becomes undecodable is
-     *     reported as removed, except {@link #withStrictReads()}. The stream completes when the node stops
+     *     Entries that the codec cannot decode are skipped and counted. The stream completes when the node stops
      */
     Flux<MapChange<K, V>> changes();
 

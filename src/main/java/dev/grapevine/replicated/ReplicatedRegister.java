@@ -51,4 +51,21 @@ public interface ReplicatedRegister<V> extends Replicated {
      * @return an independent stream per subscriber, like {@link ReplicatedMap#changes()}
      */
     Flux<List<V>> changes();
+
+    /**
+     * Returns a view whose {@link #get} and {@link #siblings} throw {@link UnreadableEntryException} for a value that the codec cannot
+     * decode, and whose stream skips it. This is the default.
+     *
+     * @return a view of the same register
+     * @since 0.10.0
+     */
+    ReplicatedRegister<V> withStrictReads();
+
+    /**
+     * Returns a view that treats a value that the codec cannot decode as absent.
+     *
+     * @return a view of the same register
+     * @since 0.10.0
+     */
+    ReplicatedRegister<V> withLenientReads();
 }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * Signals that a key has a value that this member's codec cannot decode, typically because a newer version of the
  * application wrote it. The entry is unchanged.
  *
- * @see ReplicatedMap#withStrictReads()
+ * @see ReplicatedMap#withLenientReads()
  */
 public final class UnreadableEntryException extends IllegalStateException {
 

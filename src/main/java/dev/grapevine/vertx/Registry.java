@@ -69,8 +69,11 @@ final class Registry {
 
     Registry(Grapevine grapevine) {
         this.grapevine = grapevine;
-        this.nodes = grapevine.presence("vertx.nodes", Codecs.utf8(), Codecs.bytes());
-        this.counts = grapevine.presence("vertx.consumers", Codecs.utf8(), ConsumerCount.CODEC);
+        this.nodes =
+                grapevine.presence("vertx.nodes", Codecs.utf8(), Codecs.bytes()).withLenientReads();
+        this.counts = grapevine
+                .presence("vertx.consumers", Codecs.utf8(), ConsumerCount.CODEC)
+                .withLenientReads();
         this.consumers = new ConsumerTable(counts, () -> grapevine.self().id());
         this.barrier = new UpdateBarrier(grapevine, nodes, counts, consumers);
     }

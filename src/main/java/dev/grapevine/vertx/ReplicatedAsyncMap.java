@@ -15,7 +15,6 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -49,7 +48,9 @@ final class ReplicatedAsyncMap<K, V> implements AsyncMap<K, V> {
         this.name = name;
         this.writer = writer;
         MapOptions<Bytes> options = MapOptions.<Bytes>defaults().withTimeToLive(Duration.ofMillis(NO_TTL));
-        this.map = grapevine.map("vertx.map." + name, Codecs.bytes(), Codecs.bytes(), options);
+        this.map = grapevine
+                .map("vertx.map." + name, Codecs.bytes(), Codecs.bytes(), options)
+                .withLenientReads();
     }
 
     @Override
@@ -152,7 +153,7 @@ final class ReplicatedAsyncMap<K, V> implements AsyncMap<K, V> {
     }
 
     private Predicate<Optional<Bytes>> holds(V expected) {
-        return current -> current.isPresent() && Objects.deepEquals(serializer.deserialize(current.get()), expected);
+        return current -> current.isPresent() && serializer.matches(current.get(), expected);
     }
 
     private Future<Outcome> writeIf(K key, @Nullable V value, long ttl, Predicate<Optional<Bytes>> condition) {

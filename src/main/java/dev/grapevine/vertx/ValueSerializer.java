@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.io.ObjectStreamClass;
+import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +70,22 @@ final class ValueSerializer {
             out.appendByte(SERIALIZABLE).appendBytes(writeObject(value));
         }
         return Bytes.wrap(out.getBytes());
+    }
+
+    /**
+     * Compares serialized forms, because an entity's {@code equals} may look only at its id. That method still decides
+     * for containers, whose class and order may differ, and for a value that serializes differently twice.
+     */
+    boolean matches(Bytes stored, Object expected) {
+        Bytes wanted = serialize(expected);
+        if (stored.equals(wanted)) {
+            return true;
+        }
+        Object value = deserialize(stored);
+        Bytes again = serialize(value);
+        boolean isContainer = value instanceof Iterable || value instanceof Map;
+        return again.equals(serialize(deserialize(wanted)))
+                || ((isContainer || !again.equals(serialize(deserialize(stored)))) && value.equals(expected));
     }
 
     Object deserialize(Bytes bytes) {

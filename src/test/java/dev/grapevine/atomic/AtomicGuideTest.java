@@ -4,15 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.codec.JsonCodec;
 import dev.grapevine.replicated.AtomicMap;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.simulation.Seeds;
 import dev.grapevine.simulation.SimulatedCluster;
+import dev.grapevine.spring.GrapevineJson;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -32,6 +33,7 @@ import org.springframework.stereotype.Service;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Runs the guide's example alone under Spring, and with callers that race on three members, one of which pauses. */
 @NullMarked
@@ -39,6 +41,7 @@ import reactor.test.StepVerifier;
 class AtomicGuideTest {
 
     private static final int CALLERS = 30;
+    private static final GrapevineJson JSON = new GrapevineJson(JsonMapper.shared());
 
     @Service
     static class Checkout {
@@ -46,15 +49,15 @@ class AtomicGuideTest {
         private final AtomicMap<String, String> requests;
         private final AtomicMap<String, String> codes;
 
-        Checkout(Grapevine grapevine) {
-            numbers = grapevine.atomicMap("numbers", JsonCodec.of(Long.class));
+        Checkout(Grapevine grapevine, GrapevineJson json) {
+            numbers = grapevine.atomicMap("numbers", json.codec(Long.class));
             requests = grapevine.atomicMap("requests", Codecs.utf8());
             codes = grapevine.atomicMap("codes", Codecs.utf8());
         }
 
-        /** No two callers get the same number. */
+        /** No two callers get the same number. After a restart without storage, the clock is above all earlier ones. */
         Mono<Long> nextOrderNumber() {
-            return numbers.update("orders", last -> last == null ? 1 : last + 1);
+            return numbers.update("orders", last -> last == null ? System.currentTimeMillis() * 1000 : last + 1);
         }
 
         /** All callers with one idempotency key get the first caller's order id. */
@@ -78,12 +81,18 @@ class AtomicGuideTest {
     @Import(Checkout.class)
     static class Shop {}
 
+    private static Checkout checkout(Grapevine node) {
+        return new Checkout(node, JSON);
+    }
+
     private static <T> List<T> race(long seed, BiFunction<Checkout, Integer, Mono<T>> call) {
         AtomicCluster atomic =
                 AtomicCluster.start(SimulatedCluster.builder().members(3).seed(seed), Replicas.majority());
         SimulatedCluster cluster = atomic.cluster();
-        List<Checkout> members =
-                IntStream.range(0, 3).mapToObj(cluster::node).map(Checkout::new).toList();
+        List<Checkout> members = IntStream.range(0, 3)
+                .mapToObj(cluster::node)
+                .map(AtomicGuideTest::checkout)
+                .toList();
         atomic.await(members.get(0).issue("4711", "ann"));
         cluster.scheduler()
                 .schedule(
@@ -111,9 +120,13 @@ class AtomicGuideTest {
 
     @Test
     void eachOrderNumberIsGivenOnce() {
-        Seeds.run("AtomicGuideTest", 20, seed -> assertThat(race(seed, (shop, caller) -> shop.nextOrderNumber()))
-                .containsExactlyInAnyOrderElementsOf(
-                        LongStream.rangeClosed(1, CALLERS).boxed().toList()));
+        Seeds.run("AtomicGuideTest", 20, seed -> {
+            List<Long> numbers = race(seed, (shop, caller) -> shop.nextOrderNumber());
+            long first = Collections.min(numbers);
+            assertThat(numbers)
+                    .containsExactlyInAnyOrderElementsOf(
+                            LongStream.range(first, first + CALLERS).boxed().toList());
+        });
     }
 
     @Test
@@ -126,14 +139,13 @@ class AtomicGuideTest {
                         "grapevine.expected-members=3")
                 .run()) {
             Checkout checkout = context.getBean(Checkout.class);
-            StepVerifier.create(checkout.nextOrderNumber().repeat(1))
-                    .expectNext(1L, 2L)
-                    .expectComplete()
-                    .verify(Duration.ofSeconds(20));
+            long first = Objects.requireNonNull(checkout.nextOrderNumber().block(Duration.ofSeconds(20)));
+            assertThat(checkout.nextOrderNumber().block(Duration.ofSeconds(20))).isEqualTo(first + 1);
 
             context.stop();
             context.start();
 
+            assertThat(checkout.nextOrderNumber().block(Duration.ofSeconds(20))).isGreaterThan(first + 1);
             StepVerifier.create(checkout.issue("4711", "ann").then(checkout.redeem("4711")))
                     .expectNext("ann")
                     .expectComplete()
@@ -143,10 +155,11 @@ class AtomicGuideTest {
 
     @Test
     void aCallThatIsSubscribedToBeforeTheStartWaitsForIt() {
+        long floor = System.currentTimeMillis() * 1000;
         try (Grapevine node = Grapevine.builder("early").bind("127.0.0.1:0").build()) {
-            StepVerifier.create(new Checkout(node).nextOrderNumber())
+            StepVerifier.create(checkout(node).nextOrderNumber())
                     .then(() -> node.start().block(Duration.ofSeconds(20)))
-                    .expectNext(1L)
+                    .expectNextMatches(number -> number >= floor)
                     .expectComplete()
                     .verify(Duration.ofSeconds(20));
         }
@@ -156,7 +169,7 @@ class AtomicGuideTest {
     void aCallThatWaitsForTheStartFailsWithoutEffectIfTheNodeIsClosed() {
         Grapevine node = Grapevine.builder("never").build();
 
-        StepVerifier.create(new Checkout(node).nextOrderNumber())
+        StepVerifier.create(checkout(node).nextOrderNumber())
                 .then(node::close)
                 .expectErrorMessage("A call on atomic map 'numbers' failed without effect: The node has stopped")
                 .verify(Duration.ofSeconds(20));

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.internal.SortingCodec;
 import java.math.BigDecimal;
 import java.time.DayOfWeek;
 import java.time.Instant;
@@ -68,10 +69,10 @@ class JsonKeyCodecTest {
 
     @ParameterizedTest
     @ValueSource(classes = {String.class, long.class, byte[].class, Point[].class, Plain.class, Bean.class})
-    void aFinalTypeWithoutMapsOrSetsKeepsItsCodec(Class<?> type) {
-        Codec<?> codec = JsonCodec.of(type);
+    void aFinalTypeWithoutMapsOrSetsHasOneEncoding(Class<?> type) {
+        Codec<?> keys = JsonCodec.of(type).forKeys();
 
-        assertThat(codec.forKeys()).isSameAs(codec);
+        assertThat(((SortingCodec) keys).unsorted()).isSameAs(keys).isSameAs(keys.forKeys());
     }
 
     @ParameterizedTest
@@ -90,6 +91,7 @@ class JsonKeyCodecTest {
         Codec<?> keys = codec.forKeys();
 
         assertThat(keys).isNotSameAs(codec).isSameAs(codec.forKeys()).isSameAs(keys.forKeys());
+        assertThat(((SortingCodec) keys).unsorted()).isNotSameAs(keys);
         assertThat(keys.name()).isEqualTo(codec.name());
     }
 
@@ -144,7 +146,7 @@ class JsonKeyCodecTest {
                 Set.of(), set(new Point(1, 0), new Point(2, 0)), new TreeSet<>(set(10, 9)), map("a", "b"));
 
         assertThat(codec.forKeys().encode(key).utf8())
-                .isEqualTo(codec.encode(key).utf8());
+                .isEqualTo(JsonMapper.shared().writeValueAsString(key));
     }
 
     @Test

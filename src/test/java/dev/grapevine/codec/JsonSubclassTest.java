@@ -1,10 +1,12 @@
 package dev.grapevine.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
@@ -20,7 +22,15 @@ class JsonSubclassTest {
     void aValueHasThePropertiesOfItsOwnClass() {
         assertThat(notes.encode(new Reset()).utf8()).isEqualTo("{\"to\":\"ada\",\"token\":\"t\"}");
         assertThat(notes.decode(notes.encode(new Reset())).to).isEqualTo("ada");
-        assertThat(JsonCodec.of(Result.class).encode(new Price(42)).utf8()).isEqualTo("{\"cents\":42}");
+    }
+
+    @Test
+    void anInterfaceWithoutTypeInformationIsRefusedAsValueAndKey() {
+        JsonCodec<Result> results = JsonCodec.of(Result.class);
+
+        assertThat(List.of(results, results.forKeys()))
+                .allSatisfy(codec -> assertThatThrownBy(() -> codec.encode(new Price(42)))
+                        .hasMessageContaining("Annotate " + Result.class.getName() + " with @JsonTypeInfo"));
     }
 
     @Test

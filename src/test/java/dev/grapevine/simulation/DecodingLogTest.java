@@ -91,8 +91,7 @@ class DecodingLogTest {
         settle(writer.map("m", TEXT).put("k", SECRET));
 
         assertOnlyNamesTheFault(
-                Mono.fromRunnable(
-                        () -> reader.map("m", NUMBERS).withStrictReads().get("k")),
+                Mono.fromRunnable(() -> reader.map("m", NUMBERS).get("k")),
                 "An entry of 'm'",
                 "UnreadableEntryException");
     }
@@ -121,8 +120,9 @@ class DecodingLogTest {
     void aJsonFaultIsLocatedByItsFieldsWithoutTheKeysOfMaps() {
         settle(writer.map("m", TEXT).put("k", "{\"cards\":{\"%s\":[{\"number\":\"%<s\"}]}}".formatted(SECRET)));
 
-        assertThat(LogLines.all(
-                        () -> reader.map("m", JsonCodec.of(Wallet.class)).get("k")))
+        assertThat(LogLines.all(() -> reader.map("m", JsonCodec.of(Wallet.class))
+                        .withLenientReads()
+                        .get("k")))
                 .contains("InvalidFormatException ($.cards.*[0].number as long)")
                 .doesNotContain(SECRET);
     }

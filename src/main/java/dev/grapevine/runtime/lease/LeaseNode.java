@@ -47,7 +47,7 @@ public record LeaseNode(
     }
 
     <V> ReplicatedMap<String, V> map(String name, Codec<V> values, MapOptions<V> options) {
-        return maps.map(name, Codecs.utf8(), values, options);
+        return maps.map(name, Codecs.utf8(), values, options).withLenientReads();
     }
 
     SortedTree<Siblings> claims() {

@@ -3,6 +3,7 @@ package dev.grapevine.runtime.node;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.internal.SortingCodec;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.replicated.KeyedCounters;
 import dev.grapevine.replicated.MapOptions;
@@ -46,11 +47,11 @@ public final class DataTypeFactory {
 
     public <K, V> ReplicatedMap<K, V> map(String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
         StoreType type = options.timeToLive() == null ? StoreType.MAP : StoreType.EXPIRING_MAP;
-        return open(type, name, keys, values, options);
+        return open(type, name, asKeys(keys), values, options);
     }
 
     public <E> ReplicatedSet<E> set(String name, Codec<E> elements) {
-        return new SetView<>(open(StoreType.SET, name, elements, Codecs.bytes(), MapOptions.defaults()));
+        return new SetView<>(open(StoreType.SET, name, asKeys(elements), Codecs.bytes(), MapOptions.defaults()));
     }
 
     public ReplicatedFlag flag(String name) {
@@ -79,9 +80,20 @@ public final class DataTypeFactory {
 
     public <K, V> Presence<K, V> presence(String name, Codec<K> keys, Codec<V> values) {
         return new PresenceView<>(
-                open(StoreType.PRESENCE, name, new PresenceView.MemberKeyCodec<>(keys), values, MapOptions.defaults()),
+                open(
+                        StoreType.PRESENCE,
+                        name,
+                        new PresenceView.MemberKeyCodec<>(asKeys(keys)),
+                        values,
+                        MapOptions.defaults()),
                 node.config().id(),
                 node.views().stores().tracker());
+    }
+
+    /** Returns the codec that writes keys as they are stored if they are not canonical. */
+    @SuppressWarnings("unchecked") // it is a codec of the same type
+    private static <K> Codec<K> asKeys(Codec<K> keys) {
+        return keys.forKeys() instanceof SortingCodec sorting ? (Codec<K>) sorting.unsorted() : keys;
     }
 
     <K, V> MapView<K, V> open(StoreType type, String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {

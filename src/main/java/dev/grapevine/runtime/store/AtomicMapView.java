@@ -103,20 +103,24 @@ public final class AtomicMapView<K, V> implements AtomicMap<K, V> {
             Bytes wanted = expected == null ? null : encode(values, expected);
             Bytes bytes = value == null ? null : encode(values, value);
             map.writer().checkStoreLimit();
-            Operation swap =
-                    (current, now) -> Objects.equals(current.bytes(), wanted) || matches(decode(key, current), expected)
-                            ? successor(id, current, bytes, timeToLive, now)
-                            : null;
+            Operation swap = (current, now) -> {
+                Bytes stored = current.bytes();
+                if (Objects.equals(stored, wanted)) { // so it has no unknown fields
+                    return successor(id, current, bytes, timeToLive, now);
+                }
+                return decode(key, current) != null
+                                && expected != null
+                                && values.matches(Objects.requireNonNull(stored), expected)
+                        ? successor(id, current, encodeUpdate(current, value), timeToLive, now)
+                        : null;
+            };
             int length = (wanted == null ? 0 : wanted.length()) + (bytes == null ? 0 : bytes.length());
             return submitter.submit(withinSize(id, 0), length, true, swap).map(result -> result.written() != null);
         });
     }
 
-    /** Encodes the stored value again, because another version of the application may have written it. */
-    private boolean matches(@Nullable V stored, @Nullable V expected) {
-        return stored != null
-                && expected != null
-                && (stored.equals(expected) || encode(values, stored).equals(encode(values, expected)));
+    private @Nullable Bytes encodeUpdate(AtomicValue current, @Nullable V next) {
+        return next == null ? null : ValueEncoder.encode(values, current.bytes(), next, "map", map.name());
     }
 
     @Override
@@ -136,8 +140,7 @@ public final class AtomicMapView<K, V> implements AtomicMap<K, V> {
                     map.writer().checkStoreLimit();
                     return submitter.submit(withinSize(id, 0), 0, true, (current, now) -> {
                         V next = function.apply(decode(key, current));
-                        AtomicValue written =
-                                successor(id, current, next == null ? null : encode(values, next), timeToLive, now);
+                        AtomicValue written = successor(id, current, encodeUpdate(current, next), timeToLive, now);
                         decode(key, written); // a value that cannot be emitted must not take effect
                         return written;
                     });

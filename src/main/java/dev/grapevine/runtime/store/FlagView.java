@@ -13,7 +13,7 @@ public final class FlagView extends TypedView implements ReplicatedFlag {
 
     public FlagView(MapView<Bytes, Bytes> element) {
         super(element);
-        this.element = element;
+        this.element = element.withLenientReads(); // an unreadable value is that of another data type
     }
 
     @Override

@@ -101,7 +101,9 @@ public final class PresenceView<K, V> extends TypedView implements Presence<K, V
             MemberId member = new MemberId(first.getLong(), first.getLong());
             ByteBuffer.wrap(probeKey).putLong(member.high()).putLong(member.low());
             Siblings siblings = entries.get(Bytes.wrap(probeKey));
-            V value = siblings == null ? null : map.decoder().visibleValue(siblings);
+            V value = siblings == null
+                    ? null
+                    : map.decoder().visibleValue(siblings, map.onUnreadable(new MemberKey<>(member, key)));
             if (value != null) {
                 found.add(new Present<>(key, value, member));
             }
@@ -130,6 +132,16 @@ public final class PresenceView<K, V> extends TypedView implements Presence<K, V
         map.snapshot()
                 .forEach((memberKey, value) -> present.add(new Present<>(memberKey.key, value, memberKey.member)));
         return present;
+    }
+
+    @Override
+    public Presence<K, V> withStrictReads() {
+        return new PresenceView<>(map.withStrictReads(), self, tracker);
+    }
+
+    @Override
+    public Presence<K, V> withLenientReads() {
+        return new PresenceView<>(map.withLenientReads(), self, tracker);
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.grapevine.runtime.store;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.replicated.ReplicatedRegister;
+import dev.grapevine.replicated.UnreadableEntryException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -40,9 +41,23 @@ public final class RegisterView<V> extends TypedView implements ReplicatedRegist
 
     @Override
     public Flux<List<V>> changes() {
-        return value.versions().map(entries -> {
+        return value.versions().mapNotNull(entries -> {
             Siblings siblings = entries.get(Bytes.EMPTY);
-            return siblings == null ? List.of() : value.decoder().all(siblings);
+            try {
+                return siblings == null ? List.of() : value.decoder().all(siblings, value.onUnreadable(Bytes.EMPTY));
+            } catch (UnreadableEntryException skipped) {
+                return null; // as in a map's stream
+            }
         });
+    }
+
+    @Override
+    public ReplicatedRegister<V> withStrictReads() {
+        return new RegisterView<>(value.withStrictReads());
+    }
+
+    @Override
+    public ReplicatedRegister<V> withLenientReads() {
+        return new RegisterView<>(value.withLenientReads());
     }
 }

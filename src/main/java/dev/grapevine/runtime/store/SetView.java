@@ -17,7 +17,7 @@ public final class SetView<E> extends TypedView implements ReplicatedSet<E> {
 
     public SetView(MapView<E, Bytes> elements) {
         super(elements);
-        this.elements = elements;
+        this.elements = elements.withLenientReads(); // an unreadable value is that of another data type
     }
 
     @Override

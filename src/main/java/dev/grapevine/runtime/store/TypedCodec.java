@@ -21,7 +21,21 @@ record TypedCodec<V>(StoreType type, long timeToLive, Codec<V> content) implemen
 
     @Override
     public Bytes encode(V value) {
-        return new TypedValue(type.number(), type == StoreType.PRESENCE, timeToLive, content.encode(value)).toBytes();
+        return typed(content.encode(value));
+    }
+
+    @Override
+    public Bytes encodeUpdate(Bytes stored, V value) {
+        return typed(content.encodeUpdate(TypedValue.read(stored).content(), value));
+    }
+
+    @Override
+    public boolean matches(Bytes stored, V expected) {
+        return content.matches(TypedValue.read(stored).content(), expected);
+    }
+
+    private Bytes typed(Bytes encoded) {
+        return new TypedValue(type.number(), type == StoreType.PRESENCE, timeToLive, encoded).toBytes();
     }
 
     @Override

@@ -76,7 +76,7 @@ record ValueDecoder<V>(
         List<V> reordered = new ArrayList<>(all);
         Collections.reverse(reordered);
         reordered.add(merged);
-        if (!values.encode(reordered.stream().reduce(merge).orElseThrow()).equals(values.encode(merged))) {
+        if (!values.matches(values.encode(reordered.stream().reduce(merge).orElseThrow()), merged)) {
             reportFailure(
                     RejectReason.MERGE_FAILED,
                     "The merge function of '" + name

@@ -2,6 +2,7 @@ package dev.grapevine.runtime.support;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import org.jspecify.annotations.Nullable;
 
 /** Invokes a user's codec on an outgoing value and guards against its failures. */
 public final class ValueEncoder {
@@ -22,13 +23,18 @@ public final class ValueEncoder {
      * @throws IllegalStateException if the codec throws one of these errors or returns null
      */
     public static <T> Bytes encode(Codec<T> codec, T value, String kind, String name) {
+        return encode(codec, null, value, kind, name);
+    }
+
+    /** Like {@link #encode(Codec, Object, String, String)}, for the successor of a stored value, if there is one. */
+    public static <T> Bytes encode(Codec<T> codec, @Nullable Bytes stored, T value, String kind, String name) {
         if (value == null) {
             throw new NullPointerException("A key, value or message of " + kind + " '" + name + "' must not be null"
                     + (kind.equals("map") ? "; to remove a key, call remove(key)" : ""));
         }
         Bytes bytes;
         try {
-            bytes = codec.encode(value);
+            bytes = stored == null ? codec.encode(value) : codec.encodeUpdate(stored, value);
         } catch (StackOverflowError | LinkageError error) {
             throw new IllegalStateException(
                     "Codec " + codec.name() + " of " + kind + " '" + name + "' failed to encode a value: " + error,

@@ -1,6 +1,5 @@
 package dev.grapevine.spring.event;
 
-import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.CodecException;
 import org.springframework.core.ResolvableType;
@@ -11,7 +10,6 @@ final class SharedType {
     private final String name;
     private final ResolvableType type;
     private final Codec<Object> codec;
-    private volatile boolean readable;
 
     SharedType(String name, ResolvableType type, Codec<Object> codec) {
         this.name = name;
@@ -28,19 +26,13 @@ final class SharedType {
     }
 
     /**
-     * Serializes an event. The first one is also deserialized, so that the publisher learns if other instances could
-     * not read it.
+     * Serializes an event.
      *
-     * @throws IllegalArgumentException if serialization or deserialization fails
+     * @throws IllegalArgumentException if JSON cannot carry it
      */
     EventFrame write(Object event) {
         try {
-            Bytes json = codec.encode(event);
-            if (!readable) {
-                codec.decode(json);
-                readable = true;
-            }
-            return new EventFrame(name, json);
+            return new EventFrame(name, codec.encode(event));
         } catch (RuntimeException e) {
             throw new IllegalArgumentException(
                     type + " is shared as '" + name + "', but cannot be serialized to JSON and deserialized again",

@@ -76,6 +76,11 @@ final class RestartableMap<K, V> extends RestartableType<ReplicatedMap<K, V>> im
     }
 
     @Override
+    public ReplicatedMap<K, V> withLenientReads() {
+        return new RestartableMap<>(type.then(ReplicatedMap::withLenientReads));
+    }
+
+    @Override
     public Flux<MapChange<K, V>> changes() {
         return type.stream(ReplicatedMap::changes);
     }

@@ -192,6 +192,16 @@ abstract class RestartableType<T extends Replicated> implements Replicated {
         public Flux<List<V>> changes() {
             return type.stream(ReplicatedRegister::changes);
         }
+
+        @Override
+        public ReplicatedRegister<V> withStrictReads() {
+            return new OfRegister<>(type.then(ReplicatedRegister::withStrictReads));
+        }
+
+        @Override
+        public ReplicatedRegister<V> withLenientReads() {
+            return new OfRegister<>(type.then(ReplicatedRegister::withLenientReads));
+        }
     }
 
     static final class OfPresence<K, V> extends RestartableType<Presence<K, V>> implements Presence<K, V> {
@@ -232,6 +242,16 @@ abstract class RestartableType<T extends Replicated> implements Replicated {
         @Override
         public Flux<PresenceChange<K, V>> changes() {
             return type.stream(Presence::changes);
+        }
+
+        @Override
+        public Presence<K, V> withStrictReads() {
+            return new OfPresence<>(type.then(Presence::withStrictReads));
+        }
+
+        @Override
+        public Presence<K, V> withLenientReads() {
+            return new OfPresence<>(type.then(Presence::withLenientReads));
         }
     }
 }

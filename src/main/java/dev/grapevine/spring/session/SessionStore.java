@@ -123,7 +123,7 @@ final class SessionStore implements HealthDetails, SessionWatcher {
         MapOptions<SessionFamily> options = MapOptions.<SessionFamily>defaults()
                 .withConflicts(Conflicts.merged(SessionFamily::merge))
                 .withTimeToLive(Duration.ofMinutes(30)); // every write brings its own
-        this.local = node.map(MAP, Codecs.utf8(), new SessionFormat(), options).withStrictReads();
+        this.local = node.map(MAP, Codecs.utf8(), new SessionFormat(), options);
         this.visible = local.withReadYourWrites();
         this.watchers = new KeyWatchers(local::get);
         this.node = node;

@@ -9,6 +9,7 @@ import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
 import java.util.Objects;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.ApplicationRunner;
@@ -59,14 +60,14 @@ public class GrapevineStreamsAutoConfiguration {
             ManagedNode node,
             GrapevineStreamsProperties properties,
             ObjectProvider<GrapevineJson> json,
+            BeanFactory beans,
             @Qualifier(THREADS) Scheduler threads,
             @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
-        GrapevineJson codecs = json.getIfUnique();
         return new BrowserStreams(
                 node,
                 properties,
                 application.getIfAvailable(() -> threads),
-                codecs == null ? null : codecs.codec(Object.class));
+                json.getIfUnique() == null ? null : BrowserJsonCodec.of(beans));
     }
 
     @Bean

@@ -41,7 +41,7 @@ class DataTypeInputTest {
 
     @Test
     void aValueOfAnotherTypeOrOfALaterVersionIsLeftOutAndCounted() {
-        MapView<String, String> map = map(MapOptions.defaults());
+        MapView<String, String> map = map(MapOptions.defaults()).withLenientReads();
         map.put("good", "v").block();
         replica.put(Bytes.utf8("set"), value(StoreType.SET.number(), Bytes.EMPTY));
         replica.put(Bytes.utf8("later"), value(99, Bytes.utf8("v")));
@@ -239,7 +239,7 @@ class DataTypeInputTest {
 
     @Test
     void whatCannotBeReadIsCountedEachTimeAndLoggedLessAndLess() {
-        MapView<String, String> map = map(MapOptions.defaults());
+        MapView<String, String> map = map(MapOptions.defaults()).withLenientReads();
         replica.put(Bytes.utf8("k"), value(99, Bytes.utf8("of a later version")));
         List<String> log = LogLines.of(ValueDecoder.class.getName(), () -> {
             for (int i = 0; i < 1000; i++) {

@@ -7,7 +7,9 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.codec.JsonCodec;
 import dev.grapevine.replicated.Conflicts;
 import dev.grapevine.replicated.MapOptions;
+import dev.grapevine.replicated.Presence;
 import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.UnreadableEntryException;
 import dev.grapevine.simulation.SimulatedCluster;
 import java.time.Duration;
@@ -38,9 +40,10 @@ class StrictReadsTest {
 
     private final SimulatedCluster cluster =
             SimulatedCluster.builder().members(2).start();
-    private final ReplicatedMap<String, OldStatus> lenient = older(MapOptions.defaults());
     private final ReplicatedMap<String, OldStatus> strict =
-            lenient.withStrictReads().withReadYourWrites();
+            older(MapOptions.defaults()).withReadYourWrites();
+    private final ReplicatedMap<String, OldStatus> lenient =
+            older(MapOptions.defaults()).withLenientReads();
     private final ReplicatedMap<String, NewStatus> newer = cluster.node(1).map("m", JsonCodec.of(NewStatus.class));
 
     @BeforeEach
@@ -50,7 +53,7 @@ class StrictReadsTest {
     }
 
     @Test
-    void readsOfAnUnreadableValueFailOnlyThroughTheStrictView() {
+    void readsOfAnUnreadableValueFailUnlessTheyAreLenient() {
         settle(newer.put("a", NewStatus.FROZEN));
 
         assertUnreadable(() -> strict.get("a"));
@@ -61,6 +64,40 @@ class StrictReadsTest {
         assertThat(strict.get("absent")).isNull();
         assertThat(strict.containsKey("a")).isTrue();
         assertThat(lenient.get("a")).isNull();
+        assertThat(lenient.snapshot()).containsOnlyKeys("b");
+        assertUnreadable(() -> lenient.withStrictReads().get("a"));
+    }
+
+    @Test
+    void anUnreadableRegisterIsNotEmpty() {
+        ReplicatedRegister<OldStatus> old = cluster.node(0).register("r", JsonCodec.of(OldStatus.class));
+        ReplicatedRegister<NewStatus> fresh = cluster.node(1).register("r", JsonCodec.of(NewStatus.class));
+        settle(fresh.set(NewStatus.ACTIVE));
+        List<List<OldStatus>> changes = new ArrayList<>();
+        old.changes().subscribe(changes::add);
+        settle(Mono.empty());
+
+        settle(fresh.set(NewStatus.FROZEN));
+
+        assertThatExceptionOfType(UnreadableEntryException.class).isThrownBy(old::get);
+        assertThatExceptionOfType(UnreadableEntryException.class).isThrownBy(old::siblings);
+        assertThat(old.withLenientReads().get()).isNull();
+        assertThat(changes).containsExactly(List.of(OldStatus.ACTIVE));
+        settle(fresh.clear());
+        assertThat(changes).containsExactly(List.of(OldStatus.ACTIVE), List.of());
+    }
+
+    @Test
+    void anUnreadablePresenceIsNotAbsent() {
+        Presence<String, OldStatus> old = cluster.node(0).presence("p", Codecs.utf8(), JsonCodec.of(OldStatus.class));
+
+        settle(cluster.node(1)
+                .presence("p", Codecs.utf8(), JsonCodec.of(NewStatus.class))
+                .enter("a", NewStatus.FROZEN));
+
+        assertUnreadable(() -> old.get("a"));
+        assertUnreadable(old::snapshot);
+        assertThat(old.withLenientReads().get("a")).isEmpty();
     }
 
     @Test
@@ -97,8 +134,9 @@ class StrictReadsTest {
 
         settle(Mono.when(newer.put("a", NewStatus.FROZEN), merging.put("a", OldStatus.ACTIVE)));
 
-        assertThat(merging.get("a")).isEqualTo(OldStatus.ACTIVE);
-        assertUnreadable(() -> merging.withStrictReads().get("a"));
+        assertThat(merging.withLenientReads().get("a")).isEqualTo(OldStatus.ACTIVE);
+        assertUnreadable(() -> merging.get("a"));
+        assertUnreadable(() -> settle(merging.withLenientReads().update("a", status -> status)));
     }
 
     @Test

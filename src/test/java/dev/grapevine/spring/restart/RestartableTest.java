@@ -139,7 +139,7 @@ class RestartableTest {
             }
         };
         ReplicatedMap<String, Integer> map =
-                bean.map("m", numbers).withStrictReads().withReadYourWrites();
+                bean.map("m", numbers).withLenientReads().withStrictReads().withReadYourWrites();
         bean.start().then(bean.stop()).block(patience);
         bean.renew();
         try {
@@ -147,6 +147,7 @@ class RestartableTest {
                     .isTrue();
 
             assertThatThrownBy(() -> map.get("k")).isInstanceOf(UnreadableEntryException.class);
+            assertThat(map.withLenientReads().get("k")).isNull();
         } finally {
             bean.stop().block(patience);
         }

@@ -1,0 +1,225 @@
+package dev.grapevine.codec;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.Calendar;
+import java.util.TimeZone;
+import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.BeanProperty;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.annotation.JsonDeserialize;
+import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.deser.ValueDeserializerModifier;
+import tools.jackson.databind.deser.std.DelegatingDeserializer;
+import tools.jackson.databind.ext.javatime.ser.key.ZonedDateTimeKeySerializer;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.ValueSerializerModifier;
+import tools.jackson.databind.ser.std.StdScalarSerializer;
+import tools.jackson.databind.util.StdDateFormat;
+
+/**
+ * Keeps the offset and zone of dates, in a form that the application's own mapper also reads. A date with a format or
+ * deserializer of its own is written as before, which Jackson's {@code WRITE_DATES_WITH_ZONE_ID} would not do.
+ */
+@NullMarked
+final class ZonedDates {
+
+    /** The attribute of a writer whose dates are all read as strings, which therefore keep their form. */
+    static final Object UNTYPED = new Object();
+
+    private static final String SAMPLE = "2001-02-03T04:05:06.007+01:00";
+
+    private ZonedDates() {}
+
+    static void configure(JsonMapper.Builder builder, JsonMapper plain) {
+        SerializationConfig config = plain.serializationConfig();
+        ZoneId context =
+                config.hasExplicitTimeZone() ? config.getTimeZone().toZoneId().normalized() : null;
+        Writers writers = new Writers(
+                reads(plain, OffsetDateTime.class, SAMPLE),
+                reads(plain, ZonedDateTime.class, SAMPLE + "[Europe/Berlin]"),
+                reads(plain, Calendar.class, SAMPLE) && config.getDateFormat() instanceof StdDateFormat,
+                context != null);
+        builder.disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+                .addModule(new SimpleModule(ZonedDates.class.getName())
+                        .setSerializerModifier(writers)
+                        .setDeserializerModifier(new Readers(context)));
+    }
+
+    private static boolean reads(JsonMapper mapper, Class<?> type, String text) {
+        try {
+            return mapper.readValue('"' + text + '"', type) != null;
+        } catch (RuntimeException hasAnotherFormat) {
+            return false;
+        }
+    }
+
+    static boolean isUntyped(JavaType type) {
+        return type.hasContentType() ? isUntyped(type.getContentType()) : type.isJavaLangObject();
+    }
+
+    private static final class Writers extends ValueSerializerModifier {
+        private static final long serialVersionUID = 1L;
+
+        private final boolean offsets;
+        private final boolean zones;
+        private final boolean calendars;
+        private final boolean hasContextZone;
+
+        Writers(boolean offsets, boolean zones, boolean calendars, boolean hasContextZone) {
+            this.offsets = offsets;
+            this.zones = zones;
+            this.calendars = calendars;
+            this.hasContextZone = hasContextZone;
+        }
+
+        @Override
+        public ValueSerializer<?> modifySerializer(
+                SerializationConfig config, BeanDescription.Supplier bean, ValueSerializer<?> serializer) {
+            Class<?> type = bean.getBeanClass();
+            if (type == OffsetDateTime.class && offsets) {
+                return new Writer<>(OffsetDateTime.class, serializer, DateTimeFormatter.ISO_OFFSET_DATE_TIME::format);
+            } else if (type == ZonedDateTime.class && zones) {
+                return new Writer<>(ZonedDateTime.class, serializer, this::zoned);
+            } else if (Calendar.class.isAssignableFrom(type) && calendars) {
+                return new Writer<>(Calendar.class, serializer, Writers::calendar);
+            }
+            return serializer;
+        }
+
+        /** With a context zone, an offset is repeated as the zone, because {@link Reader} would assume that one. */
+        private String zoned(ZonedDateTime date) {
+            String text = DateTimeFormatter.ISO_ZONED_DATE_TIME.format(date);
+            return hasContextZone && date.getZone() instanceof ZoneOffset ? text + "[" + date.getZone() + "]" : text;
+        }
+
+        /** The format of a calendar has no place for its zone's id. */
+        private static String calendar(Calendar date) {
+            return new StdDateFormat().withTimeZone(date.getTimeZone()).format(date.getTime());
+        }
+
+        @Override
+        public ValueSerializer<?> modifyKeySerializer(
+                SerializationConfig config,
+                JavaType type,
+                BeanDescription.Supplier bean,
+                ValueSerializer<?> serializer) {
+            return !(serializer instanceof ZonedDateTimeKeySerializer) || !zones
+                    ? serializer
+                    : new ValueSerializer<ZonedDateTime>() {
+                        @Override
+                        public void serialize(ZonedDateTime date, JsonGenerator out, SerializationContext context) {
+                            out.writeName(DateTimeFormatter.ISO_ZONED_DATE_TIME.format(date));
+                        }
+                    };
+        }
+    }
+
+    private static final class Writer<T> extends StdScalarSerializer<T> {
+        private final ValueSerializer<T> original;
+        private final Function<T, String> format;
+
+        @SuppressWarnings("unchecked")
+        Writer(Class<T> type, ValueSerializer<?> original, Function<T, String> format) {
+            super(type);
+            this.original = (ValueSerializer<T>) original;
+            this.format = format;
+        }
+
+        @Override
+        public void serialize(T date, JsonGenerator out, SerializationContext context) {
+            if (context.getAttribute(UNTYPED) == null) {
+                out.writeString(format.apply(date));
+            } else {
+                original.serialize(date, out, context);
+            }
+        }
+
+        @Override
+        public ValueSerializer<?> createContextual(SerializationContext context, @Nullable BeanProperty property) {
+            JsonFormat.Value own = findFormatOverrides(context, property, handledType());
+            boolean keepsForm = own.hasPattern()
+                    || own.hasTimeZone()
+                    || own.getShape().isNumeric()
+                    || (property != null
+                            && (isUntyped(property.getType())
+                                    || property.getAnnotation(JsonDeserialize.class) != null));
+            return keepsForm ? original.createContextual(context, property) : this;
+        }
+    }
+
+    private static final class Readers extends ValueDeserializerModifier {
+        private static final long serialVersionUID = 1L;
+
+        private final @Nullable ZoneId context;
+
+        Readers(@Nullable ZoneId context) {
+            this.context = context;
+        }
+
+        @Override
+        public ValueDeserializer<?> modifyDeserializer(
+                DeserializationConfig config, BeanDescription.Supplier bean, ValueDeserializer<?> deserializer) {
+            boolean needsZone = Calendar.class.isAssignableFrom(bean.getBeanClass())
+                    || (bean.getBeanClass() == ZonedDateTime.class && context != null);
+            return needsZone ? new Reader(deserializer, context) : deserializer;
+        }
+    }
+
+    /** Gives a date without a zone's id, as in a key, the mapper's zone if that has the same offset. */
+    private static final class Reader extends DelegatingDeserializer {
+        private final @Nullable ZoneId context;
+
+        Reader(ValueDeserializer<?> delegate, @Nullable ZoneId context) {
+            super(delegate);
+            this.context = context;
+        }
+
+        @Override
+        protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> delegate) {
+            return new Reader(delegate, context);
+        }
+
+        @Override
+        public @Nullable Object deserialize(JsonParser in, DeserializationContext reading) {
+            String text = in.hasToken(JsonToken.VALUE_STRING) ? in.getString() : "";
+            Object value = super.deserialize(in, reading);
+            if (value instanceof ZonedDateTime date && context != null && !text.endsWith("]")) {
+                ZonedDateTime local = date.withZoneSameInstant(context);
+                return local.getOffset().equals(date.getOffset()) ? local : date;
+            } else if (value instanceof Calendar date) {
+                restoreOffset(date, text);
+            }
+            return value;
+        }
+
+        private static void restoreOffset(Calendar date, String text) {
+            try {
+                ZoneOffset offset = OffsetDateTime.parse(text).getOffset();
+                if (date.getTimeZone().getOffset(date.getTimeInMillis()) != offset.getTotalSeconds() * 1000) {
+                    date.setTimeZone(TimeZone.getTimeZone(offset));
+                }
+            } catch (DateTimeParseException hasAnotherFormat) {
+                // it stays in the mapper's zone
+            }
+        }
+    }
+}
