@@ -57,7 +57,7 @@
     <grapevine.full.phase>none</grapevine.full.phase>
     <grapevine.released.phase>none</grapevine.released.phase>
     <!-- The tests that have an execution of their own, from the second tier on. -->
-    <grapevine.special-tests>**/*ProcessTest.java,**/*TckTest.java,**/*BlockHoundTest.java,**/*BareClasspathTest.java,**/*NoActuatorTest.java,**/*SpringCloudTest.java,**/*TracerTest.java,**/*NativeTlsTest.java,**/*TomcatTest.java,**/*FlywayTest.java,**/*JpaTest.java,**/*OldVersionsTest.java</grapevine.special-tests>
+    <grapevine.special-tests>**/*ProcessTest.java,**/*TckTest.java,**/*BlockHoundTest.java,**/*BareClasspathTest.java,**/*NoActuatorTest.java,**/*SpringCloudTest.java,**/*TracerTest.java,**/*NativeTlsTest.java,**/*TomcatTest.java,**/*FlywayTest.java,**/*JpaTest.java,**/*KotlinTest.java,**/*OldVersionsTest.java</grapevine.special-tests>
     <!-- The console shows totals and failures. Stack traces and test output go to surefire-reports. -->
     <grapevine.brief>true</grapevine.brief>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
@@ -424,15 +424,10 @@
       <artifactId>r2dbc-postgresql</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- For suspending handlers and data classes: the library does not compile against Kotlin. -->
+    <!-- For suspending handlers, which Spring invokes: the library does not compile against Kotlin. -->
     <dependency>
       <groupId>org.jetbrains.kotlin</groupId>
       <artifactId>kotlin-reflect</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>tools.jackson.module</groupId>
-      <artifactId>jackson-module-kotlin</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -849,6 +844,22 @@
             </configuration>
           </execution>
           <execution>
+            <!-- Every other test shows that the library works without Jackson's Kotlin module. -->
+            <id>kotlin</id>
+            <phase>${grapevine.ci.phase}</phase>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <includes>**/*KotlinTest.java</includes>
+              <additionalClasspathDependencies>
+                <additionalClasspathDependency>
+                  <groupId>tools.jackson.module</groupId>
+                  <artifactId>jackson-module-kotlin</artifactId>
+                  <version>3.1.8</version>
+                </additionalClasspathDependency>
+              </additionalClasspathDependencies>
+            </configuration>
+          </execution>
+          <execution>
             <!-- Without the optional jars, which a filtered class loader would only imitate. -->
             <id>bare-classpath</id>
             <phase>${grapevine.ci.phase}</phase>
@@ -880,7 +891,6 @@
               <includes>**/*SpringCloudTest.java</includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.jetbrains.kotlin*:*</classpathDependencyExclude>
-                <classpathDependencyExclude>tools.jackson.module:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:spring-boot-micrometer-tracing*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:spring-boot-opentelemetry</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:micrometer-tracing*</classpathDependencyExclude>
@@ -897,7 +907,6 @@
               <includes>**/*TracerTest.java</includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.jetbrains.kotlin*:*</classpathDependencyExclude>
-                <classpathDependencyExclude>tools.jackson.module:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.cloud:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
               </classpathDependencyExcludes>
@@ -940,7 +949,6 @@
               <includes>**/*OldVersionsTest.java</includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.jetbrains.kotlin*:*</classpathDependencyExclude>
-                <classpathDependencyExclude>tools.jackson.module:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework*:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.netty:*</classpathDependencyExclude>

@@ -1,6 +1,7 @@
 package dev.grapevine.codec;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.grapevine.bytes.Bytes;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -24,6 +25,7 @@ import tools.jackson.databind.deser.bean.BeanDeserializerBase;
 import tools.jackson.databind.deser.std.DelegatingDeserializer;
 import tools.jackson.databind.introspect.Annotated;
 import tools.jackson.databind.introspect.AnnotationIntrospectorPair;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.introspect.NopAnnotationIntrospector;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
@@ -103,20 +105,30 @@ final class UnknownFields {
         @Override
         public ValueDeserializer<?> modifyDeserializer(
                 DeserializationConfig config, BeanDescription.Supplier bean, ValueDeserializer<?> deserializer) {
-            return deserializer instanceof BeanDeserializerBase ? new Recorder(deserializer) : deserializer;
+            if (!(deserializer instanceof BeanDeserializerBase)) {
+                return deserializer;
+            }
+            boolean unwraps = bean.get().findProperties().stream()
+                    .map(BeanPropertyDefinition::getPrimaryMember)
+                    .anyMatch(member -> member != null && member.hasAnnotation(JsonUnwrapped.class));
+            return new Recorder(deserializer, unwraps);
         }
     }
 
     /** Assigns the reports to the finished object, since Jackson may name only a class or a builder. */
     private static final class Recorder extends DelegatingDeserializer {
 
-        Recorder(ValueDeserializer<?> delegate) {
+        /** Beside an unwrapped object, Jackson lists the known names, but may skip the others without a report. */
+        private final boolean unwraps;
+
+        Recorder(ValueDeserializer<?> delegate, boolean unwraps) {
             super(delegate);
+            this.unwraps = unwraps;
         }
 
         @Override
         protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> delegate) {
-            return new Recorder(delegate);
+            return new Recorder(delegate, unwraps);
         }
 
         /** An unwrapped object has no JSON object of its own. */
@@ -137,6 +149,13 @@ final class UnknownFields {
             fields.reading.push(stored);
             Object owner = super.deserialize(tokens.asParserOnFirstToken(context), context);
             fields.reading.pop();
+            if (unwraps && _delegatee instanceof BeanDeserializerBase bean) {
+                Set<String> known = new HashSet<>();
+                bean.collectAllPropertyNamesTo(known);
+                stored.object.propertyNames().stream()
+                        .filter(name -> !known.contains(name))
+                        .forEach(stored.unknown::add);
+            }
             if (owner != null && !stored.unknown.isEmpty()) {
                 fields.byOwner.put(owner, stored);
                 Stored outer = fields.reading.peek();

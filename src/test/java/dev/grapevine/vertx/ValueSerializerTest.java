@@ -182,4 +182,29 @@ class ValueSerializerTest {
                 .overhead(1 << 20)
                 .verify(values().map(serializer::serialize));
     }
+
+    private record Entity(int id, int cents) implements Serializable {
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Entity entity && entity.id == id;
+        }
+
+        @Override
+        public int hashCode() {
+            return id;
+        }
+    }
+
+    @Test
+    void aConditionalWriteComparesTheStateOfAnEntityAndTheContentOfAContainer() {
+        ValueSerializer values = new ValueSerializer(null);
+        Bytes entity = values.serialize(new Entity(7, 1));
+
+        assertThat(values.matches(entity, new Entity(7, 1))).isTrue();
+        assertThat(values.matches(entity, new Entity(7, 2))).isFalse();
+        assertThat(values.matches(values.serialize(JsonObject.of("a", 1, "b", 2)), JsonObject.of("b", 2, "a", 1)))
+                .isTrue();
+        assertThat(values.matches(values.serialize(List.of(1)), new ArrayList<>(List.of(1))))
+                .isTrue();
+    }
 }

@@ -19,6 +19,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -49,6 +51,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.test.StepVerifier;
+import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /** The manual's controller and WebSocket handler in a real web server, down to the bytes. */
@@ -146,6 +149,22 @@ class ServerSentEventsTest {
             publish(app, new Price("apple", 3));
             assertThat(next(restarted)).endsWith(apple);
         }
+    }
+
+    @Test
+    void aMultilineValueIsFormattedByTheApplicationsMapper() {
+        StaticListableBeanFactory beans = new StaticListableBeanFactory();
+        JsonMapper mapper =
+                JsonMapper.builder().enable(SerializationFeature.INDENT_OUTPUT).build();
+        beans.addBean("mapper", mapper);
+        ZonedDateTime date = ZonedDateTime.parse("2027-03-01T00:30+01:00[Europe/Berlin]");
+        Flux<StreamEvent<Object>> events =
+                Flux.just(new StreamEvent<>(StreamEvent.Kind.MESSAGE, null, Map.of(date, date)));
+
+        StepVerifier.create(new EventFormatter(PATIENCE, BrowserJsonCodec.of(beans)).format(events, null))
+                .assertNext(event -> assertThat(String.valueOf(event.data()))
+                        .isEqualToIgnoringWhitespace(mapper.writeValueAsString(Map.of(date, date))))
+                .verifyComplete();
     }
 
     @Test
