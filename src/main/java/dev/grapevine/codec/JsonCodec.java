@@ -1,9 +1,11 @@
 package dev.grapevine.codec;
 
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.grapevine.bytes.Bytes;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -18,8 +20,10 @@ import tools.jackson.databind.JavaType;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.exc.InvalidDefinitionException;
 import tools.jackson.databind.exc.InvalidTypeIdException;
+import tools.jackson.databind.introspect.AnnotatedClass;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -70,13 +74,19 @@ public final class JsonCodec<T> implements Codec<T> {
         ObjectWriter typed = mappers.values().writerFor(type);
         this.writer = ZonedDates.isUntyped(type) ? typed.withAttribute(ZonedDates.UNTYPED, true) : typed;
         this.reader = reader(mappers.values(), type);
-        this.writesSubclasses =
-                mayHaveSubclasses(type) && !application.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        this.writesSubclasses = mayHaveSubclasses(application.serializationConfig(), type)
+                && !application.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
     }
 
-    /** Jackson itself looks at the class of an {@code Object} and of a container's elements. */
-    private static boolean mayHaveSubclasses(JavaType type) {
-        return !(type.isFinal() || type.isEnumType() || type.isJavaLangObject() || type.isContainerType());
+    /** Jackson itself looks at the class of an {@code Object}, of a container's elements, and of a type with type ids. */
+    private static boolean mayHaveSubclasses(SerializationConfig config, JavaType type) {
+        if (type.isFinal() || type.isEnumType() || type.isJavaLangObject() || type.isContainerType()) {
+            return false;
+        }
+        AnnotatedClass annotated =
+                config.classIntrospectorInstance().forOperation(config).introspectClassAnnotations(type);
+        JsonTypeInfo.Value ids = config.getAnnotationIntrospector().findPolymorphicTypeInfo(config, annotated);
+        return ids == null || ids.getIdType() == JsonTypeInfo.Id.NONE;
     }
 
     private static ObjectReader reader(JsonMapper mapper, JavaType type) {
@@ -182,15 +192,19 @@ public final class JsonCodec<T> implements Codec<T> {
         }
         try {
             JsonMapper mapper = mappers.values();
-            JsonNode actual = JsonTree.parse(mapper, mapper.writeValueAsBytes(value));
-            JsonNode declared = JsonTree.parse(mapper, writer.writeValueAsBytes(value));
-            boolean isExtension = actual.isObject()
-                    && declared.isObject()
-                    && actual.properties().containsAll(declared.properties());
-            return isExtension ? mapper.writer() : writer;
+            byte[] actual = mapper.writeValueAsBytes(value);
+            byte[] declared = writer.writeValueAsBytes(value);
+            return !Arrays.equals(actual, declared)
+                            && isExtension(JsonTree.parse(mapper, actual), JsonTree.parse(mapper, declared))
+                    ? mapper.writer()
+                    : writer;
         } catch (JacksonException unwritable) {
             return writer; // such as a proxy, whose own properties are not data
         }
+    }
+
+    private static boolean isExtension(JsonNode actual, JsonNode declared) {
+        return actual.isObject() && declared.isObject() && actual.properties().containsAll(declared.properties());
     }
 
     Bytes validated(byte[] json) {
@@ -267,7 +281,7 @@ public final class JsonCodec<T> implements Codec<T> {
     @Override
     public boolean matches(Bytes stored, T expected) {
         T value = decode(stored);
-        return new JsonMatcher(tree(expected), tree(value), tree(decode(stored)), value.equals(expected))
+        return new JsonMatcher(tree(expected), tree(value), tree(decode(stored)), () -> value.equals(expected))
                 .matches(JsonTree.parse(mappers.values(), stored.toArray()));
     }
 

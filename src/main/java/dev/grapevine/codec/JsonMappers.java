@@ -1,6 +1,6 @@
 package dev.grapevine.codec;
 
-import java.util.Collections;
+import java.lang.ref.WeakReference;
 import java.util.Map;
 import java.util.WeakHashMap;
 import org.jspecify.annotations.NullMarked;
@@ -18,10 +18,17 @@ import tools.jackson.databind.module.SimpleModule;
 @NullMarked
 record JsonMappers(JsonMapper plain, JsonMapper values, JsonMapper inspecting) {
 
-    private static final Map<JsonMapper, JsonMappers> VARIANTS = Collections.synchronizedMap(new WeakHashMap<>());
+    /** The values are weak too, because a module may refer to its mapper, as Spring's do through their context. */
+    private static final Map<JsonMapper, WeakReference<JsonMappers>> VARIANTS = new WeakHashMap<>();
 
-    static JsonMappers of(JsonMapper application) {
-        return VARIANTS.computeIfAbsent(application, JsonMappers::derive);
+    static synchronized JsonMappers of(JsonMapper application) {
+        WeakReference<JsonMappers> known = VARIANTS.get(application);
+        JsonMappers variants = known == null ? null : known.get();
+        if (variants == null) {
+            variants = derive(application);
+            VARIANTS.put(application, new WeakReference<>(variants));
+        }
+        return variants;
     }
 
     private static JsonMappers derive(JsonMapper application) {

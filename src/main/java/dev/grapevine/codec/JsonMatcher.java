@@ -1,5 +1,6 @@
 package dev.grapevine.codec;
 
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -11,7 +12,7 @@ import tools.jackson.databind.JsonNode;
  * @param isEqual whether {@code equals} holds, which decides only for the parts that vary
  */
 @NullMarked
-record JsonMatcher(JsonTree expected, JsonTree first, JsonTree second, boolean isEqual) {
+record JsonMatcher(JsonTree expected, JsonTree first, JsonTree second, BooleanSupplier isEqual) {
 
     boolean matches(JsonNode stored) {
         return matches(expected.root(), first.root(), second.root(), stored);
@@ -33,6 +34,6 @@ record JsonMatcher(JsonTree expected, JsonTree first, JsonTree second, boolean i
                             .allMatch(index ->
                                     matches(wanted.get(index), one.get(index), other.path(index), stored.path(index)));
         }
-        return isEqual;
+        return isEqual.getAsBoolean();
     }
 }

@@ -116,9 +116,14 @@ final class PropertyNames {
                     && field.getDeclaringClass()
                             .getModule()
                             .isOpen(field.getDeclaringClass().getPackageName(), JsonMapper.class.getModule())
-                    && Stream.of(field.getDeclaringClass().getMethods())
-                            .anyMatch(method -> method.getName().equals(field.getName()));
+                    && hasMethod(field, field.getName())
+                    && !hasMethod(field, "set" + field.getName().substring(2));
             return isUnlinked ? PropertyName.USE_DEFAULT : null;
+        }
+
+        private static boolean hasMethod(AnnotatedField field, String name) {
+            return Stream.of(field.getDeclaringClass().getMethods())
+                    .anyMatch(method -> method.getName().equals(name));
         }
     }
 

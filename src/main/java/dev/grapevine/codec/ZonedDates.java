@@ -45,7 +45,7 @@ final class ZonedDates {
     /** The attribute of a writer whose dates are all read as strings, which therefore keep their form. */
     static final Object UNTYPED = new Object();
 
-    private static final String SAMPLE = "2001-02-03T04:05:06.007+01:00";
+    private static final String SAMPLE = "2001-02-03T04:05:06.007Z";
 
     private ZonedDates() {}
 
@@ -53,23 +53,10 @@ final class ZonedDates {
         SerializationConfig config = plain.serializationConfig();
         ZoneId context =
                 config.hasExplicitTimeZone() ? config.getTimeZone().toZoneId().normalized() : null;
-        Writers writers = new Writers(
-                reads(plain, OffsetDateTime.class, SAMPLE),
-                reads(plain, ZonedDateTime.class, SAMPLE + "[Europe/Berlin]"),
-                reads(plain, Calendar.class, SAMPLE) && config.getDateFormat() instanceof StdDateFormat,
-                context != null);
         builder.disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
                 .addModule(new SimpleModule(ZonedDates.class.getName())
-                        .setSerializerModifier(writers)
+                        .setSerializerModifier(new Writers(plain))
                         .setDeserializerModifier(new Readers(context)));
-    }
-
-    private static boolean reads(JsonMapper mapper, Class<?> type, String text) {
-        try {
-            return mapper.readValue('"' + text + '"', type) != null;
-        } catch (RuntimeException hasAnotherFormat) {
-            return false;
-        }
     }
 
     static boolean isUntyped(JavaType type) {
@@ -79,27 +66,31 @@ final class ZonedDates {
     private static final class Writers extends ValueSerializerModifier {
         private static final long serialVersionUID = 1L;
 
-        private final boolean offsets;
-        private final boolean zones;
-        private final boolean calendars;
-        private final boolean hasContextZone;
+        private final JsonMapper plain;
 
-        Writers(boolean offsets, boolean zones, boolean calendars, boolean hasContextZone) {
-            this.offsets = offsets;
-            this.zones = zones;
-            this.calendars = calendars;
-            this.hasContextZone = hasContextZone;
+        Writers(JsonMapper plain) {
+            this.plain = plain;
+        }
+
+        private boolean reads(Class<?> type, String text) {
+            try {
+                return plain.readValue('"' + text + '"', type) != null;
+            } catch (RuntimeException hasAnotherFormat) {
+                return false;
+            }
         }
 
         @Override
         public ValueSerializer<?> modifySerializer(
                 SerializationConfig config, BeanDescription.Supplier bean, ValueSerializer<?> serializer) {
             Class<?> type = bean.getBeanClass();
-            if (type == OffsetDateTime.class && offsets) {
+            if (type == OffsetDateTime.class && reads(type, SAMPLE)) {
                 return new Writer<>(OffsetDateTime.class, serializer, DateTimeFormatter.ISO_OFFSET_DATE_TIME::format);
-            } else if (type == ZonedDateTime.class && zones) {
+            } else if (type == ZonedDateTime.class && reads(type, SAMPLE + "[UTC]")) {
                 return new Writer<>(ZonedDateTime.class, serializer, this::zoned);
-            } else if (Calendar.class.isAssignableFrom(type) && calendars) {
+            } else if (Calendar.class.isAssignableFrom(type)
+                    && config.getDateFormat() instanceof StdDateFormat
+                    && reads(Calendar.class, SAMPLE)) {
                 return new Writer<>(Calendar.class, serializer, Writers::calendar);
             }
             return serializer;
@@ -108,7 +99,9 @@ final class ZonedDates {
         /** With a context zone, an offset is repeated as the zone, because {@link Reader} would assume that one. */
         private String zoned(ZonedDateTime date) {
             String text = DateTimeFormatter.ISO_ZONED_DATE_TIME.format(date);
-            return hasContextZone && date.getZone() instanceof ZoneOffset ? text + "[" + date.getZone() + "]" : text;
+            return plain.serializationConfig().hasExplicitTimeZone() && date.getZone() instanceof ZoneOffset
+                    ? text + "[" + date.getZone() + "]"
+                    : text;
         }
 
         /** The format of a calendar has no place for its zone's id. */
@@ -122,7 +115,7 @@ final class ZonedDates {
                 JavaType type,
                 BeanDescription.Supplier bean,
                 ValueSerializer<?> serializer) {
-            return !(serializer instanceof ZonedDateTimeKeySerializer) || !zones
+            return !(serializer instanceof ZonedDateTimeKeySerializer) || !reads(ZonedDateTime.class, SAMPLE + "[UTC]")
                     ? serializer
                     : new ValueSerializer<ZonedDateTime>() {
                         @Override
