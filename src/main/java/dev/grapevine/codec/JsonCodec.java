@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;
@@ -318,20 +317,10 @@ public final class JsonCodec<T> implements Codec<T> {
             JsonMapper plain = mappers.plain();
             T value = reader(plain, type).readValue(json);
             JsonNode again = JsonTree.parse(plain, writer.writeValueAsBytes(value));
-            return agrees(JsonTree.parse(plain, json), again) ? Optional.ofNullable(value) : Optional.empty();
+            return JsonTree.agrees(JsonTree.parse(plain, json), again) ? Optional.ofNullable(value) : Optional.empty();
         } catch (RuntimeException undecodable) {
             return Optional.empty();
         }
-    }
-
-    private static boolean agrees(JsonNode stored, JsonNode again) {
-        if (stored.isArray() && again.isArray() && stored.size() == again.size()) {
-            return IntStream.range(0, stored.size()).allMatch(index -> agrees(stored.get(index), again.get(index)));
-        }
-        return stored.isObject() && again.isObject()
-                ? stored.propertyNames().stream()
-                        .allMatch(name -> !again.has(name) || agrees(stored.get(name), again.get(name)))
-                : stored.equals(again);
     }
 
     /**

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.Spliterator;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
@@ -66,6 +67,18 @@ final class JsonTree {
         }
         String text = in.getString();
         return in.hasToken(JsonToken.VALUE_STRING) ? NODES.stringNode(text) : NODES.rawValueNode(new RawValue(text));
+    }
+
+    /** Returns whether two trees are equal in the properties that both have. */
+    static boolean agrees(JsonNode one, JsonNode other) {
+        if (one.isArray() && other.isArray() && one.size() == other.size()) {
+            return IntStream.range(0, one.size()).allMatch(index -> agrees(one.get(index), other.get(index)));
+        } else if (one.isObject() && other.isObject()) {
+            return one.propertyNames().stream()
+                    .filter(other::has)
+                    .allMatch(name -> agrees(one.get(name), other.get(name)));
+        }
+        return one.equals(other);
     }
 
     JsonNode root() {
