@@ -43,14 +43,14 @@ final class CanonicalJsonWriter {
     private final JsonMapper mapper;
     private final ObjectWriter writer;
 
-    CanonicalJsonWriter(JsonMapper original, JavaType type) {
+    CanonicalJsonWriter(JsonMapper original, JavaType type, StateVerifier state) {
         this.mapper = original.rebuild()
                 .addModule(new SimpleModule(CanonicalJsonWriter.class.getName())
                         .setSerializerModifier(new SortingModifier()))
                 .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS) // @JsonAnyGetter bypasses the modifier
                 .enable(JsonNodeFeature.WRITE_PROPERTIES_SORTED)
                 .build();
-        this.writer = mapper.writerFor(type);
+        this.writer = state.watching(mapper.writerFor(type));
     }
 
     byte[] write(Object value) {

@@ -1,28 +1,16 @@
 package dev.grapevine.codec;
 
-import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.grapevine.bytes.Bytes;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
-import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
-import tools.jackson.databind.SerializationConfig;
-import tools.jackson.databind.exc.InvalidDefinitionException;
-import tools.jackson.databind.exc.InvalidTypeIdException;
-import tools.jackson.databind.introspect.AnnotatedClass;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -30,17 +18,13 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * <p>Values are decoded as the type that the receiver declares. Class names are neither sent nor read from the network.
  *
- * <p>A value comes back as it was written, or its write fails. The first value that contains a class is read back, and
- * an object is refused if none of its fields would be written. Dates keep their offset and zone, final fields are
- * restored, and Jackson's Kotlin module is used if it is present. The application's mapper is not changed.
+ * <p>A type that JSON cannot carry fails at its first write: one that cannot be read back, one of which no field is
+ * written, and a subtype without {@code JsonTypeInfo}. Dates keep their offset and zone, final fields are restored, and
+ * Jackson's Kotlin module is used if it is present. The application's mapper is not changed.
  *
  * <p>Fields can be added and removed between versions. Unknown properties are ignored, unless the mapper is configured
  * to reject them, and {@linkplain #encodeUpdate an update} keeps them. A missing property gets its default, such as
  * {@code null}, {@code 0} or {@code false}.
- *
- * <p>An instance of a subclass is written with the properties that the subclass adds. It is written as the declared type
- * if a reader of that type could be affected: in keys, if the mapper rejects unknown properties, and if the subclass
- * changes the declared type's JSON or cannot be written.
  *
  * <p>Maps and sets are written in iteration order, except {@linkplain #forKeys() in keys}.
  *
@@ -59,11 +43,8 @@ public final class JsonCodec<T> implements Codec<T> {
     private final JavaType type;
     private final ObjectWriter writer;
     private final ObjectReader reader;
-    private final boolean writesSubclasses;
-
-    /** The classes of the objects in values that have been read back. */
-    private final Set<Class<?>> verified = ConcurrentHashMap.newKeySet();
-
+    private final StateVerifier state;
+    private final ClassVerifier classes;
     private volatile @Nullable Codec<T> keyCodec;
 
     private JsonCodec(JsonMapper application, JavaType type) {
@@ -71,27 +52,19 @@ public final class JsonCodec<T> implements Codec<T> {
         this.mappers = JsonMappers.of(application);
         this.type = type;
         ObjectWriter typed = mappers.values().writerFor(type);
-        this.writer = ZonedDates.isUntyped(type) ? typed.withAttribute(ZonedDates.UNTYPED, true) : typed;
+        ObjectWriter dated = JsonDates.isUntyped(type) ? typed.withAttribute(JsonDates.UNTYPED, true) : typed;
+        this.state = new StateVerifier(dated, this::decode);
+        this.classes = new ClassVerifier(type, dated, this::decode);
+        this.writer = state.watching(dated);
         this.reader = reader(mappers.values(), type);
-        this.writesSubclasses = mayHaveSubclasses(application.serializationConfig(), type)
-                && !application.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-    }
-
-    /** Jackson itself looks at the class of an {@code Object}, of a container's elements, and of a type with type ids. */
-    private static boolean mayHaveSubclasses(SerializationConfig config, JavaType type) {
-        if (type.isFinal() || type.isEnumType() || type.isJavaLangObject() || type.isContainerType()) {
-            return false;
-        }
-        AnnotatedClass annotated =
-                config.classIntrospectorInstance().forOperation(config).introspectClassAnnotations(type);
-        JsonTypeInfo.Value ids = config.getAnnotationIntrospector().findPolymorphicTypeInfo(config, annotated);
-        return ids == null || ids.getIdType() == JsonTypeInfo.Id.NONE;
     }
 
     private static ObjectReader reader(JsonMapper mapper, JavaType type) {
-        ObjectReader strict = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
         // Jackson treats a missing constructor argument as null, which would reject every added primitive field.
-        return type.isPrimitive() ? strict : strict.without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
+        ObjectReader reader = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+        return type.isPrimitive()
+                ? reader.with(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+                : reader.without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
     }
 
     /**
@@ -146,64 +119,14 @@ public final class JsonCodec<T> implements Codec<T> {
      */
     @Override
     public Bytes encode(T value) {
-        List<Class<?>> unverified = new ArrayList<>();
-        BiConsumer<Object, JsonGenerator> collector = (source, out) -> {
-            if (!verified.contains(source.getClass())) {
-                unverified.add(source.getClass());
-            }
-        };
-        Bytes json = validated(SourceTracer.write(writerOf(value), value, collector));
-        if (!unverified.isEmpty() || verified.isEmpty()) {
-            readBack(json);
-            verified.addAll(unverified);
-            verified.add(type.getRawClass());
+        boolean[] isNew = {value != null && !classes.isVerified(value.getClass())};
+        Bytes json = validated(
+                SourceTracer.write(writer, value, (source, out) -> isNew[0] |= !classes.isVerified(source.getClass())));
+        state.verify(value);
+        if (isNew[0]) {
+            classes.verify(value, json);
         }
         return json;
-    }
-
-    private void readBack(Bytes json) {
-        try {
-            decode(json);
-        } catch (JacksonException failure) {
-            JavaType culprit = failure instanceof InvalidDefinitionException invalid
-                    ? invalid.getType()
-                    : failure instanceof InvalidTypeIdException unknown ? unknown.getBaseType() : null;
-            throw new CodecException("A value of " + type.toCanonical() + " cannot be read back from JSON: "
-                    + CodecException.describe(failure) + ". " + remedy(culprit == null ? type : culprit));
-        }
-    }
-
-    private static String remedy(JavaType culprit) {
-        return culprit.isAbstract() && !culprit.isContainerType()
-                ? subtypeRemedy(culprit.getRawClass())
-                : "Make " + culprit.toCanonical() + " a record, or give it a default constructor or a @JsonCreator."
-                        + " Lombok's builders need @Jacksonized, and Kotlin needs jackson-module-kotlin";
-    }
-
-    static String subtypeRemedy(Class<?> declared) {
-        return "Annotate " + declared.getName() + " with @JsonTypeInfo, and with @JsonSubTypes unless it is sealed";
-    }
-
-    /** Returns the writer of the value's own class if that only adds properties, which readers of the type ignore. */
-    private ObjectWriter writerOf(T value) {
-        if (!writesSubclasses || value == null || type.hasRawClass(value.getClass())) {
-            return writer;
-        }
-        try {
-            JsonMapper mapper = mappers.values();
-            byte[] actual = mapper.writeValueAsBytes(value);
-            byte[] declared = writer.writeValueAsBytes(value);
-            return !Arrays.equals(actual, declared)
-                            && isExtension(JsonTree.parse(mapper, actual), JsonTree.parse(mapper, declared))
-                    ? mapper.writer()
-                    : writer;
-        } catch (JacksonException unwritable) {
-            return writer; // such as a proxy, whose own properties are not data
-        }
-    }
-
-    private static boolean isExtension(JsonNode actual, JsonNode declared) {
-        return actual.isObject() && declared.isObject() && actual.properties().containsAll(declared.properties());
     }
 
     Bytes validated(byte[] json) {
@@ -285,7 +208,7 @@ public final class JsonCodec<T> implements Codec<T> {
     }
 
     private JsonTree tree(T value) {
-        return new JsonTree(mappers.values(), writerOf(value), value);
+        return new JsonTree(mappers.values(), writer, value);
     }
 
     /**

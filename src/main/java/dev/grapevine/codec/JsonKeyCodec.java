@@ -2,9 +2,11 @@ package dev.grapevine.codec;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.internal.SortingCodec;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JavaType;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -16,12 +18,17 @@ import tools.jackson.databind.json.JsonMapper;
 final class JsonKeyCodec<T> implements Codec<T>, SortingCodec {
 
     private final JsonCodec<T> values;
+    private final StateVerifier state;
     private final ObjectWriter writer;
+    private final boolean isValueClass;
     private final Codec<T> sorted;
 
     JsonKeyCodec(JsonCodec<T> values, JsonMapper mapper, JavaType type) {
         this.values = values;
-        this.writer = mapper.writerFor(type);
+        this.state = new StateVerifier(mapper.writerFor(type), this::decode);
+        this.writer = state.watching(mapper.writerFor(type));
+        this.isValueClass = Stream.of(type.getRawClass().getAnnotations())
+                .anyMatch(annotation -> annotation.annotationType().getName().equals("kotlin.jvm.JvmInline"));
         this.sorted = UnorderedTypeDetector.detect(mapper, type) ? new Sorted(mapper, type) : this;
     }
 
@@ -33,15 +40,26 @@ final class JsonKeyCodec<T> implements Codec<T>, SortingCodec {
     @Override
     public Bytes encode(T key) {
         try {
-            return values.validated(writer.writeValueAsBytes(key));
+            Bytes json = values.validated(writer.writeValueAsBytes(key));
+            state.verify(key);
+            return json;
         } catch (JacksonException failure) {
             throw JsonFaultLocator.locate(failure);
         }
     }
 
+    /** The Kotlin module reads a value class as its only property, but a mapper without the module writes an object. */
     @Override
     public T decode(Bytes bytes) {
-        return values.decode(bytes);
+        try {
+            return values.decode(bytes);
+        } catch (JacksonException failure) {
+            JsonNode object = isValueClass ? JsonTree.parse(JsonMapper.shared(), bytes.toArray()) : null;
+            if (object == null || !object.isObject() || object.size() != 1) {
+                throw failure;
+            }
+            return values.decode(Bytes.utf8(object.iterator().next().toString()));
+        }
     }
 
     @Override
@@ -63,7 +81,7 @@ final class JsonKeyCodec<T> implements Codec<T>, SortingCodec {
         private final CanonicalJsonWriter canonical;
 
         Sorted(JsonMapper mapper, JavaType type) {
-            this.canonical = new CanonicalJsonWriter(mapper, type);
+            this.canonical = new CanonicalJsonWriter(mapper, type, state);
         }
 
         @Override
@@ -73,7 +91,9 @@ final class JsonKeyCodec<T> implements Codec<T>, SortingCodec {
 
         @Override
         public Bytes encode(T key) {
-            return values.validated(inDecodedOrder(canonical.write(key)));
+            byte[] json = canonical.write(key);
+            state.verify(key);
+            return values.validated(inDecodedOrder(json));
         }
 
         /**
@@ -92,7 +112,7 @@ final class JsonKeyCodec<T> implements Codec<T>, SortingCodec {
 
         @Override
         public T decode(Bytes bytes) {
-            return values.decode(bytes);
+            return JsonKeyCodec.this.decode(bytes);
         }
 
         @Override

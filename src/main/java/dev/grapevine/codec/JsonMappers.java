@@ -1,10 +1,12 @@
 package dev.grapevine.codec;
 
 import java.lang.ref.WeakReference;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.WeakHashMap;
 import org.jspecify.annotations.NullMarked;
-import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 
@@ -12,7 +14,7 @@ import tools.jackson.databind.module.SimpleModule;
  * The variants of an application's mapper. All codecs of that mapper share them, and with them Jackson's caches.
  *
  * @param plain writes the same bytes as the application's mapper, on which stored keys depend
- * @param values also carries what that mapper would drop: zones, final fields and Kotlin's properties
+ * @param values also carries what that mapper would drop, such as zones, final fields and the order of sets
  * @param inspecting reads like {@code values}, and reports to {@link UnknownFields}
  */
 @NullMarked
@@ -32,14 +34,17 @@ record JsonMappers(JsonMapper plain, JsonMapper values, JsonMapper inspecting) {
     }
 
     private static JsonMappers derive(JsonMapper application) {
-        JsonMapper plain = application
+        JsonMapper plain =
+                application.rebuild().addModule(StateGuard.module(true)).build();
+        JsonMapper.Builder builder = application
                 .rebuild()
-                .addModule(
-                        new SimpleModule(StateGuard.class.getName()).setSerializerModifier(new StateGuard.Installer()))
-                .build();
-        JsonMapper.Builder builder = plain.rebuild().enable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS);
+                .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES) // makes the Kotlin module require them
+                .addModule(StateGuard.module(false))
+                .addModule(new SimpleModule("ordered sets").addAbstractTypeMapping(Set.class, LinkedHashSet.class));
+        FinalFieldProperty.configure(builder, plain);
+        OmittingPropertyWriter.configure(builder);
         PropertyNames.configure(builder, plain);
-        ZonedDates.configure(builder, plain);
+        JsonDates.configure(builder, plain);
         JsonMapper values = builder.build();
         return new JsonMappers(plain, values, UnknownFields.inspecting(values));
     }

@@ -62,6 +62,15 @@ final class PropertyNames {
                         || hasField(type.getSuperclass(), name));
     }
 
+    /** Returns whether a field is named like its getter, as {@code isBlocked} is. */
+    static boolean hasPredicate(Class<?> type, String field) {
+        return isPredicate(field) && hasMethod(type, field);
+    }
+
+    private static boolean hasMethod(Class<?> type, String name) {
+        return Stream.of(type.getMethods()).anyMatch(method -> method.getName().equals(name));
+    }
+
     private static boolean isPredicate(String name) {
         return name.length() > 2 && name.startsWith("is") && Character.isUpperCase(name.charAt(2));
     }
@@ -110,20 +119,15 @@ final class PropertyNames {
         public @Nullable PropertyName findNameForDeserialization(MapperConfig<?> config, Annotated annotated) {
             boolean isUnlinked = config instanceof DeserializationConfig
                     && annotated instanceof AnnotatedField field
-                    && isPredicate(field.getName())
                     && !field.isTransient()
                     && !field.getDeclaringClass().isRecord()
                     && field.getDeclaringClass()
                             .getModule()
                             .isOpen(field.getDeclaringClass().getPackageName(), JsonMapper.class.getModule())
-                    && hasMethod(field, field.getName())
-                    && !hasMethod(field, "set" + field.getName().substring(2));
+                    && hasPredicate(field.getDeclaringClass(), field.getName())
+                    && !hasMethod(
+                            field.getDeclaringClass(), "set" + field.getName().substring(2));
             return isUnlinked ? PropertyName.USE_DEFAULT : null;
-        }
-
-        private static boolean hasMethod(AnnotatedField field, String name) {
-            return Stream.of(field.getDeclaringClass().getMethods())
-                    .anyMatch(method -> method.getName().equals(name));
         }
     }
 

@@ -1,21 +1,25 @@
 package dev.grapevine.codec;
 
-import java.lang.reflect.Constructor;
+import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.lang.reflect.Field;
-import java.lang.reflect.InaccessibleObjectException;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.AnnotationIntrospector;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.BeanProperty;
+import tools.jackson.databind.JacksonModule;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.SerializationContext;
@@ -23,79 +27,76 @@ import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.introspect.AnnotatedClass;
 import tools.jackson.databind.introspect.AnnotatedMember;
 import tools.jackson.databind.introspect.BeanPropertyDefinition;
+import tools.jackson.databind.introspect.PotentialCreator;
 import tools.jackson.databind.jsonFormatVisitors.JsonFormatVisitorWrapper;
 import tools.jackson.databind.jsontype.TypeSerializer;
+import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.ValueSerializerModifier;
 import tools.jackson.databind.ser.bean.BeanSerializerBase;
 import tools.jackson.databind.ser.impl.UnknownSerializer;
 import tools.jackson.databind.util.NameTransformer;
 
 /**
- * Wraps the serializer of a class of which Jackson writes no state, and refuses an instance that has some. An instance
- * that equals a new one field by field passes, because it comes back whole.
+ * Wraps the serializer of a class of which Jackson writes no state, or not all that the constructor takes. It reports
+ * each instance that has such fields to the {@link Listener} in the writer's attributes. Other types pay nothing.
  */
 @NullMarked
 final class StateGuard extends ValueSerializer<Object> {
 
-    private static final int NOT_STATE = Modifier.STATIC | Modifier.TRANSIENT;
+    /** An object with fields that are not written, and the type that it is written as. */
+    record Suspect(Object value, List<Field> fields, Class<?> declared) {}
+
+    /** Also the key of the attribute. */
+    interface Listener {
+        void report(Suspect suspect);
+    }
 
     private final ValueSerializer<Object> delegate;
     private final Class<?> declared;
-
-    /** The names that the application has excluded, in lower case. */
-    private final Set<String> ignored;
+    private final Predicate<String> isUnwritten;
 
     @SuppressWarnings("unchecked")
-    private StateGuard(ValueSerializer<?> delegate, Class<?> declared, Set<String> ignored) {
-        this.declared = declared;
+    private StateGuard(ValueSerializer<?> delegate, Class<?> declared, Predicate<String> isUnwritten) {
         this.delegate = (ValueSerializer<Object>) delegate;
-        this.ignored = ignored;
+        this.declared = declared;
+        this.isUnwritten = isUnwritten;
+    }
+
+    /** A key may leave out arguments of its constructor, since it need not be read. */
+    static JacksonModule module(boolean isForKeys) {
+        return new SimpleModule(StateGuard.class.getName()).setSerializerModifier(new Installer(isForKeys));
     }
 
     /** Uses the value's own class, since the serializer may be that of an interface. */
-    private Object checked(Object value) {
+    private Object reported(Object value, SerializationContext context) {
+        List<Field> fields = new ArrayList<>();
         for (Class<?> type = value.getClass(); type != null; type = type.getSuperclass()) {
             for (Field field : type.getDeclaredFields()) {
-                boolean isState = (field.getModifiers() & NOT_STATE) == 0
-                        && !field.isSynthetic()
-                        && !ignored.contains(field.getName().toLowerCase(Locale.ROOT));
-                if (isState && !isAsConstructed(field, value)) {
-                    throw new CodecException("JSON would contain none of the fields of "
-                            + value.getClass().getName() + ", such as '" + field.getName()
-                            + "'. "
-                            + (declared == value.getClass() || declared == Object.class
-                                    ? "Make it a record, add getters, or annotate its fields with @JsonProperty"
-                                    : JsonCodec.subtypeRemedy(declared)));
+                boolean isState = (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0;
+                if (isState && !field.isSynthetic() && isUnwritten.test(field.getName())) {
+                    fields.add(field);
                 }
             }
+        }
+        if (!fields.isEmpty() && context.getAttribute(Listener.class) instanceof Listener listener) {
+            listener.report(new Suspect(value, fields, declared));
         }
         return value;
     }
 
-    private static boolean isAsConstructed(Field field, Object value) {
-        try {
-            Constructor<?> constructor = value.getClass().getDeclaredConstructor();
-            constructor.setAccessible(true);
-            field.setAccessible(true);
-            return Objects.deepEquals(field.get(value), field.get(constructor.newInstance()));
-        } catch (ReflectiveOperationException | InaccessibleObjectException cannotBeRebuilt) {
-            return false;
-        }
-    }
-
     @Override
     public void serialize(Object value, JsonGenerator out, SerializationContext context) {
-        delegate.serialize(checked(value), out, context);
+        delegate.serialize(reported(value, context), out, context);
     }
 
     @Override
     public void serializeWithType(Object value, JsonGenerator out, SerializationContext context, TypeSerializer types) {
-        delegate.serializeWithType(checked(value), out, context, types);
+        delegate.serializeWithType(reported(value, context), out, context, types);
     }
 
     @Override
     public boolean isEmpty(SerializationContext context, Object value) {
-        return delegate.isEmpty(context, checked(value));
+        return delegate.isEmpty(context, reported(value, context));
     }
 
     @Override
@@ -105,12 +106,12 @@ final class StateGuard extends ValueSerializer<Object> {
 
     @Override
     public ValueSerializer<?> createContextual(SerializationContext context, @Nullable BeanProperty property) {
-        return new StateGuard(delegate.createContextual(context, property), declared, ignored);
+        return new StateGuard(delegate.createContextual(context, property), declared, isUnwritten);
     }
 
     @Override
     public ValueSerializer<Object> unwrappingSerializer(NameTransformer names) {
-        return new StateGuard(delegate.unwrappingSerializer(names), declared, ignored);
+        return new StateGuard(delegate.unwrappingSerializer(names), declared, isUnwritten);
     }
 
     @Override
@@ -119,35 +120,71 @@ final class StateGuard extends ValueSerializer<Object> {
     }
 
     @Override
+    public boolean usesObjectId() {
+        return delegate.usesObjectId();
+    }
+
+    @Override
     public void acceptJsonFormatVisitor(JsonFormatVisitorWrapper visitor, JavaType type) {
         delegate.acceptJsonFormatVisitor(visitor, type);
     }
 
-    /** Leaves all other serializers as they are, so that ordinary types pay nothing. */
-    static final class Installer extends ValueSerializerModifier {
+    private static final class Installer extends ValueSerializerModifier {
         private static final long serialVersionUID = 1L;
+
+        private final boolean isForKeys;
+
+        Installer(boolean isForKeys) {
+            this.isForKeys = isForKeys;
+        }
 
         @Override
         public ValueSerializer<?> modifySerializer(
                 SerializationConfig config, BeanDescription.Supplier bean, ValueSerializer<?> serializer) {
-            boolean writesNoState = serializer instanceof UnknownSerializer
-                    || (serializer instanceof BeanSerializerBase
-                            && bean.get().findAnyGetter() == null
-                            && bean.get().findProperties().stream().noneMatch(property -> isState(property, bean)));
-            return writesNoState
-                    ? new StateGuard(serializer, bean.getBeanClass(), ignored(config, bean.getClassInfo()))
-                    : serializer;
+            boolean isBean =
+                    serializer instanceof BeanSerializerBase && bean.get().findAnyGetter() == null;
+            if (!isBean && !(serializer instanceof UnknownSerializer)) {
+                return serializer;
+            }
+            Class<?> type = bean.getBeanClass();
+            List<BeanPropertyDefinition> properties = bean.get().findProperties();
+            Set<String> ignored = ignored(config, bean.getClassInfo());
+            Predicate<String> isWanted = name -> !ignored.contains(name.toLowerCase(Locale.ROOT));
+            if (!isBean || properties.stream().noneMatch(property -> isState(property, type))) {
+                return new StateGuard(serializer, type, isWanted);
+            }
+            Set<String> arguments = arguments(bean.get())
+                    .filter(name -> properties.stream()
+                            .noneMatch(property -> property.couldSerialize()
+                                    && property.getInternalName().equals(name)))
+                    .filter(isWanted.and(
+                            name -> PropertyNames.hasField(type, name) && !PropertyNames.hasPredicate(type, name)))
+                    .collect(Collectors.toSet());
+            return isForKeys || arguments.isEmpty()
+                    ? serializer
+                    : new StateGuard(serializer, type, arguments::contains);
+        }
+
+        private static Stream<String> arguments(BeanDescription bean) {
+            PotentialCreator creator = bean.getPotentialCreators().propertiesBased;
+            return creator == null
+                    ? Stream.empty()
+                    : IntStream.range(0, creator.paramCount())
+                            .filter(index -> !creator.param(index).hasAnnotation(JacksonInject.class))
+                            .mapToObj(creator::implicitNameSimple)
+                            .filter(Objects::nonNull);
         }
 
         /** A predicate such as {@code isEmpty()} is written, but stands for no field. */
-        private static boolean isState(BeanPropertyDefinition property, BeanDescription.Supplier bean) {
+        private static boolean isState(BeanPropertyDefinition property, Class<?> owner) {
             if (!property.hasGetter() || property.hasField() || property.couldDeserialize()) {
                 return property.couldSerialize();
             }
             String getter = property.getGetter().getName();
-            return !getter.startsWith("is") || PropertyNames.hasField(bean.getBeanClass(), getter);
+            return !getter.startsWith("is") || PropertyNames.hasField(owner, getter);
         }
 
+        /** Returns the names that the application has excluded, in lower case. */
         private static Set<String> ignored(SerializationConfig config, AnnotatedClass type) {
             AnnotationIntrospector annotations = config.getAnnotationIntrospector();
             List<String> names = new ArrayList<>(
@@ -156,14 +193,13 @@ final class StateGuard extends ValueSerializer<Object> {
             type.fields().forEach(members::add);
             type.memberMethods().forEach(members::add);
             for (AnnotatedMember member : members) {
-                if (annotations.hasIgnoreMarker(config, member)) {
+                if (annotations.hasIgnoreMarker(config, member)
+                        || annotations.findPropertyAccess(config, member) == JsonProperty.Access.WRITE_ONLY) {
                     names.add(member.getName());
                     names.add(member.getName().replaceFirst("^(get|set|is)", ""));
                 }
             }
-            Set<String> lowerCase = new HashSet<>();
-            names.forEach(name -> lowerCase.add(name.toLowerCase(Locale.ROOT)));
-            return lowerCase;
+            return names.stream().map(name -> name.toLowerCase(Locale.ROOT)).collect(Collectors.toSet());
         }
     }
 }

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -76,11 +77,17 @@ record UnknownFieldMerger(UnknownFields unknown, JsonTree before, JsonTree after
     }
 
     private boolean isUnchanged(JsonNode old, JsonNode next, String name) {
-        return before.content(old.path(name)).equals(after.content(next.path(name)));
+        return old.path(name).equals(next.path(name))
+                || before.content(old.path(name)).equals(after.content(next.path(name)));
     }
 
     /** Pairs the elements whose known fields are equal. */
     private List<JsonNode> elements(JsonNode old, JsonNode next) {
+        if (old.equals(next)) { // the usual case, which needs no index
+            return IntStream.range(0, old.size())
+                    .mapToObj(index -> merge(old.get(index), next.get(index)))
+                    .toList();
+        }
         Map<Object, Deque<JsonNode>> candidates = old.valueStream()
                 .collect(
                         Collectors.groupingBy(before::content, HashMap::new, Collectors.toCollection(ArrayDeque::new)));

@@ -62,6 +62,19 @@ class DataClassesKotlinTest {
     }
 
     @Test
+    void anAddedPrimitiveIsZeroAndAValueClassIsListedAsAKey() throws ReflectiveOperationException {
+        Object user = JsonCodec.of(FIXTURES.loadClass("fixture.UserId")).decode(Bytes.utf8("\"u\""));
+
+        for (JsonMapper mapper : List.of(JsonMapper.shared(), WITH_MODULE)) {
+            Codec<Object> keys = codec(mapper, user).forKeys();
+
+            assertThat(keys.decode(keys.encode(user))).isEqualTo(user);
+            assertThat(codec(mapper, examples().get(0)).decode(Bytes.utf8("{\"id\":\"o1\"}")))
+                    .hasToString("Order(id=o1, count=0)");
+        }
+    }
+
+    @Test
     void anUpdateDoesNotKeepTheOtherNameOfAProperty() throws ReflectiveOperationException {
         Codec<Object> accounts = codec(WITH_MODULE, examples().get(2));
         Object unblocked = accounts.decode(Bytes.utf8("{\"name\":\"ann\",\"isBlocked\":false}"));

@@ -4,13 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import dev.grapevine.bytes.Bytes;
+import java.text.SimpleDateFormat;
+import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.Calendar;
+import java.util.Date;
 import java.util.GregorianCalendar;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TimeZone;
 import java.util.stream.Stream;
@@ -89,6 +93,24 @@ class JsonDatesTest {
     void aStoredDateWithoutAZoneIsStillInTheMappersZone() {
         assertThat(JsonCodec.of(inZone(BERLIN), ZonedDateTime.class).decode(Bytes.utf8('"' + TEXT + '"')))
                 .isEqualTo(MARCH);
+    }
+
+    record Stamps(Instant instant, Date date) {}
+
+    @Test
+    @SuppressWarnings("JavaUtilDate")
+    void theFormatsOfTheWebDoNotShortenADate() {
+        Instant exact = MARCH.toInstant().plusNanos(123_456_789);
+        Stamps stamps = new Stamps(exact, Date.from(exact));
+        JsonMapper mapper = JsonMapper.builder()
+                .defaultDateFormat(new SimpleDateFormat("yyyy-MM-dd HH:mm:ss", Locale.ROOT))
+                .enable(DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS)
+                .disable(DateTimeFeature.WRITE_DATE_TIMESTAMPS_AS_NANOSECONDS)
+                .build();
+        Codec<Stamps> codec = JsonCodec.of(mapper, Stamps.class);
+
+        assertThat(codec.decode(codec.encode(stamps))).isEqualTo(stamps);
+        assertThat(mapper.readValue(codec.encode(stamps).utf8(), Stamps.class)).isEqualTo(stamps);
     }
 
     static final class OffsetOnly extends ValueDeserializer<ZonedDateTime> {

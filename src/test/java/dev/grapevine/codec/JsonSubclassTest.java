@@ -7,9 +7,8 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonValue;
 import java.util.List;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
-import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.json.JsonMapper;
 
 /** How {@link JsonCodec} writes a value whose class is not the declared one. */
 class JsonSubclassTest {
@@ -19,9 +18,15 @@ class JsonSubclassTest {
     private final JsonCodec<Note> notes = JsonCodec.of(Note.class);
 
     @Test
-    void aValueHasThePropertiesOfItsOwnClass() {
-        assertThat(notes.encode(new Reset()).utf8()).isEqualTo("{\"to\":\"ada\",\"token\":\"t\"}");
-        assertThat(notes.decode(notes.encode(new Reset())).to).isEqualTo("ada");
+    void aSubclassWhoseFieldsWouldBeLostIsRefused() {
+        Codec<Note[]> nested = JsonCodec.of(Note[].class);
+        notes.encode(new Note());
+
+        assertThat(List.<ThrowingCallable>of(
+                        () -> notes.encode(new Reset()), () -> nested.encode(new Note[] {new Note(), new Reset()})))
+                .allSatisfy(write -> assertThatThrownBy(write)
+                        .hasMessageContaining(Reset.class.getName())
+                        .hasMessageContaining("Annotate " + Note.class.getName() + " with @JsonTypeInfo"));
     }
 
     @Test
@@ -40,16 +45,7 @@ class JsonSubclassTest {
     }
 
     @Test
-    void aMapperThatRejectsUnknownPropertiesWritesNone() {
-        JsonMapper strict = JsonMapper.builder()
-                .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-                .build();
-
-        assertThat(JsonCodec.of(strict, Note.class).encode(new Reset()).utf8()).isEqualTo(DECLARED);
-    }
-
-    @Test
-    void aSubclassThatChangesTheJsonOrCannotBeWrittenIsWrittenAsTheDeclaredType() {
+    void aSubclassWithoutFieldsOfItsOwnIsWrittenAsTheDeclaredType() {
         assertThat(notes.encode(new Scalar()).utf8()).isEqualTo(DECLARED);
         assertThat(notes.encode(new Unwritable()).utf8()).isEqualTo(DECLARED);
     }

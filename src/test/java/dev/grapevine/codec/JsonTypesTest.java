@@ -3,6 +3,7 @@ package dev.grapevine.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
@@ -11,12 +12,18 @@ import dev.grapevine.bytes.Bytes;
 import java.time.Clock;
 import java.time.DayOfWeek;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.PropertyNamingStrategies;
@@ -179,6 +186,108 @@ class JsonTypesTest {
         assertThat(copy(frozen)).usingRecursiveComparison().isEqualTo(frozen);
         assertThatThrownBy(() -> JsonCodec.of(Frozen.class).decode(Bytes.utf8("{\"day\":\"HOLIDAY\"}")))
                 .isInstanceOf(JacksonException.class);
+    }
+
+    static final class Derived {
+        private final int count;
+        private final CustomerId doubled;
+        private final Set<String> names = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+
+        @JsonCreator
+        Derived(int count) {
+            this.count = count;
+            this.doubled = new CustomerId(2L * count);
+        }
+
+        public int getCount() {
+            return count;
+        }
+
+        public CustomerId getDoubled() {
+            return doubled;
+        }
+
+        public CustomerId getComputed() {
+            return new CustomerId(count);
+        }
+
+        public Set<String> getNames() {
+            return names;
+        }
+    }
+
+    @Test
+    void derivedStateIsNotRefusedAndAFinalCollectionKeepsItsComparator() {
+        Derived derived = new Derived(2);
+        derived.getNames().add("Ann");
+
+        assertThat(copy(derived).getDoubled().id).isEqualTo(4);
+        assertThat(copy(derived).getNames().contains("ANN")).isTrue();
+        assertThat(codecOf(derived).decode(Bytes.utf8("{\"names\":null}")).getNames())
+                .isEmpty();
+    }
+
+    static final class Hidden {
+        public final String name;
+        private final int rank;
+
+        @JsonCreator
+        Hidden(String name, int rank) {
+            this.name = name;
+            this.rank = rank;
+        }
+    }
+
+    @Test
+    void anArgumentOfTheConstructorThatIsNotWrittenIsRefused() {
+        assertThatThrownBy(() -> copy(new Hidden("ann", 7)))
+                .hasMessageContaining("'rank' of " + Hidden.class.getName());
+    }
+
+    static final class Settings {
+        public @Nullable String currency = "EUR";
+        public boolean active = true;
+        public List<String> roles = List.of("user");
+        public Map<String, @Nullable String> notes = new HashMap<>();
+        private @Nullable List<String> unset;
+
+        public @Nullable List<String> getUnset() {
+            return unset;
+        }
+
+        public void setUnset(List<String> values) {
+            unset = List.copyOf(values);
+        }
+    }
+
+    record Blank(String text, List<String> lines) {}
+
+    @ParameterizedTest
+    @EnumSource(names = {"NON_NULL", "NON_EMPTY", "NON_DEFAULT"})
+    void aPropertyIsOmittedOnlyIfTheReaderRestoresIt(JsonInclude.Include inclusion) {
+        JsonMapper mapper = JsonMapper.builder()
+                .changeDefaultPropertyInclusion(any -> JsonInclude.Value.construct(inclusion, inclusion))
+                .build();
+        Settings settings = new Settings();
+        settings.currency = null;
+        settings.active = false;
+        settings.roles = List.of();
+        settings.notes.put("none", null);
+        Codec<Settings> beans = JsonCodec.of(mapper, Settings.class);
+        Codec<Blank> records = JsonCodec.of(mapper, Blank.class);
+
+        assertThat(beans.decode(beans.encode(settings)))
+                .usingRecursiveComparison()
+                .isEqualTo(settings);
+        assertThat(records.decode(records.encode(new Blank("", List.of())))).isEqualTo(new Blank("", List.of()));
+    }
+
+    record Pages(Set<Integer> recent) {}
+
+    @Test
+    void aSetKeepsItsOrder() {
+        assertThat(copy(new Pages(new LinkedHashSet<>(List.of(3, 1, 2)))).recent())
+                .containsExactly(3, 1, 2);
     }
 
     static final class Timed {

@@ -1,6 +1,7 @@
 package dev.grapevine.codec;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -8,6 +9,7 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.util.Calendar;
+import java.util.Date;
 import java.util.TimeZone;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
@@ -36,25 +38,25 @@ import tools.jackson.databind.ser.std.StdScalarSerializer;
 import tools.jackson.databind.util.StdDateFormat;
 
 /**
- * Keeps the offset and zone of dates, in a form that the application's own mapper also reads. A date with a format or
+ * Keeps the offset, zone and precision of dates, in a form that the application's own mapper also reads. A date with a format or
  * deserializer of its own is written as before, which Jackson's {@code WRITE_DATES_WITH_ZONE_ID} would not do.
  */
 @NullMarked
-final class ZonedDates {
+final class JsonDates {
 
     /** The attribute of a writer whose dates are all read as strings, which therefore keep their form. */
     static final Object UNTYPED = new Object();
 
     private static final String SAMPLE = "2001-02-03T04:05:06.007Z";
 
-    private ZonedDates() {}
+    private JsonDates() {}
 
     static void configure(JsonMapper.Builder builder, JsonMapper plain) {
         SerializationConfig config = plain.serializationConfig();
         ZoneId context =
                 config.hasExplicitTimeZone() ? config.getTimeZone().toZoneId().normalized() : null;
         builder.disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
-                .addModule(new SimpleModule(ZonedDates.class.getName())
+                .addModule(new SimpleModule(JsonDates.class.getName())
                         .setSerializerModifier(new Writers(plain))
                         .setDeserializerModifier(new Readers(context)));
     }
@@ -72,9 +74,9 @@ final class ZonedDates {
             this.plain = plain;
         }
 
-        private boolean reads(Class<?> type, String text) {
+        private boolean reads(Class<?> type, Object sample) {
             try {
-                return plain.readValue('"' + text + '"', type) != null;
+                return plain.readValue(plain.writeValueAsBytes(sample), type) != null;
             } catch (RuntimeException hasAnotherFormat) {
                 return false;
             }
@@ -88,6 +90,10 @@ final class ZonedDates {
                 return new Writer<>(OffsetDateTime.class, serializer, DateTimeFormatter.ISO_OFFSET_DATE_TIME::format);
             } else if (type == ZonedDateTime.class && reads(type, SAMPLE + "[UTC]")) {
                 return new Writer<>(ZonedDateTime.class, serializer, this::zoned);
+            } else if (type == Instant.class && reads(type, SAMPLE)) {
+                return new Writer<>(Instant.class, serializer, Instant::toString);
+            } else if (type == Date.class && !(config.getDateFormat() instanceof StdDateFormat) && reads(type, 0)) {
+                return new Writer<>(Date.class, serializer, Date::getTime); // a pattern may drop the milliseconds
             } else if (Calendar.class.isAssignableFrom(type)
                     && config.getDateFormat() instanceof StdDateFormat
                     && reads(Calendar.class, SAMPLE)) {
@@ -128,10 +134,10 @@ final class ZonedDates {
 
     private static final class Writer<T> extends StdScalarSerializer<T> {
         private final ValueSerializer<T> original;
-        private final Function<T, String> format;
+        private final Function<T, Object> format;
 
         @SuppressWarnings("unchecked")
-        Writer(Class<T> type, ValueSerializer<?> original, Function<T, String> format) {
+        Writer(Class<T> type, ValueSerializer<?> original, Function<T, Object> format) {
             super(type);
             this.original = (ValueSerializer<T>) original;
             this.format = format;
@@ -139,10 +145,10 @@ final class ZonedDates {
 
         @Override
         public void serialize(T date, JsonGenerator out, SerializationContext context) {
-            if (context.getAttribute(UNTYPED) == null) {
-                out.writeString(format.apply(date));
-            } else {
+            if (context.getAttribute(UNTYPED) != null) {
                 original.serialize(date, out, context);
+            } else {
+                context.writeValue(out, format.apply(date));
             }
         }
 
