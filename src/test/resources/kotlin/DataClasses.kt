@@ -15,5 +15,9 @@ value class UserId(val value: String)
 
 data class Visit(val user: UserId, val pages: Set<String>)
 
+data class Filter(val regex: Regex)
+
+val filter = Filter(Regex("a+"))
+
 val examples: List<Any> =
     listOf(Order("o1", 3), Quota(500, "gold"), Account("ann", true), Switch(true, "hall"), Visit(UserId("u"), setOf("a")))

@@ -1,7 +1,9 @@
 package dev.grapevine.codec;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import java.sql.Timestamp;
 import java.time.Instant;
+import java.time.LocalDateTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -61,6 +63,11 @@ final class JsonDates {
                         .setDeserializerModifier(new Readers(context)));
     }
 
+    /** By name, because the module {@code java.sql} may be absent. */
+    private static boolean isTimestamp(Class<?> type) {
+        return type.getName().equals("java.sql.Timestamp");
+    }
+
     static boolean isUntyped(JavaType type) {
         return type.hasContentType() ? isUntyped(type.getContentType()) : type.isJavaLangObject();
     }
@@ -92,7 +99,14 @@ final class JsonDates {
                 return new Writer<>(ZonedDateTime.class, serializer, this::zoned);
             } else if (type == Instant.class && reads(type, SAMPLE)) {
                 return new Writer<>(Instant.class, serializer, Instant::toString);
-            } else if (type == Date.class && !(config.getDateFormat() instanceof StdDateFormat) && reads(type, 0)) {
+            } else if (type == LocalDateTime.class && reads(type, SAMPLE.replace("Z", ""))) {
+                return new Writer<>(LocalDateTime.class, serializer, DateTimeFormatter.ISO_LOCAL_DATE_TIME::format);
+            } else if (isTimestamp(type) && config.getDateFormat() instanceof StdDateFormat && reads(type, SAMPLE)) {
+                return new Writer<>(
+                        Date.class, serializer, date -> date.toInstant().toString());
+            } else if ((type == Date.class || isTimestamp(type))
+                    && !(config.getDateFormat() instanceof StdDateFormat)
+                    && reads(type, 0)) {
                 return new Writer<>(Date.class, serializer, Date::getTime); // a pattern may drop the milliseconds
             } else if (Calendar.class.isAssignableFrom(type)
                     && config.getDateFormat() instanceof StdDateFormat
@@ -177,13 +191,14 @@ final class JsonDates {
         @Override
         public ValueDeserializer<?> modifyDeserializer(
                 DeserializationConfig config, BeanDescription.Supplier bean, ValueDeserializer<?> deserializer) {
-            boolean needsZone = Calendar.class.isAssignableFrom(bean.getBeanClass())
+            boolean isIncomplete = Calendar.class.isAssignableFrom(bean.getBeanClass())
+                    || isTimestamp(bean.getBeanClass())
                     || (bean.getBeanClass() == ZonedDateTime.class && context != null);
-            return needsZone ? new Reader(deserializer, context) : deserializer;
+            return isIncomplete ? new Reader(deserializer, context) : deserializer;
         }
     }
 
-    /** Gives a date without a zone's id, as in a key, the mapper's zone if that has the same offset. */
+    /** Adds what Jackson drops. A date without a zone's id, as in a key, gets the mapper's zone if that has its offset. */
     private static final class Reader extends DelegatingDeserializer {
         private final @Nullable ZoneId context;
 
@@ -204,20 +219,23 @@ final class JsonDates {
             if (value instanceof ZonedDateTime date && context != null && !text.endsWith("]")) {
                 ZonedDateTime local = date.withZoneSameInstant(context);
                 return local.getOffset().equals(date.getOffset()) ? local : date;
-            } else if (value instanceof Calendar date) {
-                restoreOffset(date, text);
+            } else if (value instanceof Calendar || value instanceof Date) {
+                complete(value, text);
             }
             return value;
         }
 
-        private static void restoreOffset(Calendar date, String text) {
+        private static void complete(Object value, String text) {
             try {
-                ZoneOffset offset = OffsetDateTime.parse(text).getOffset();
-                if (date.getTimeZone().getOffset(date.getTimeInMillis()) != offset.getTotalSeconds() * 1000) {
-                    date.setTimeZone(TimeZone.getTimeZone(offset));
+                OffsetDateTime written = OffsetDateTime.parse(text);
+                if (!(value instanceof Calendar date)) {
+                    ((Timestamp) value).setNanos(written.getNano());
+                } else if (date.getTimeZone().getOffset(date.getTimeInMillis())
+                        != written.getOffset().getTotalSeconds() * 1000) {
+                    date.setTimeZone(TimeZone.getTimeZone(written.getOffset()));
                 }
             } catch (DateTimeParseException hasAnotherFormat) {
-                // it stays in the mapper's zone
+                // it stays as Jackson has read it
             }
         }
     }

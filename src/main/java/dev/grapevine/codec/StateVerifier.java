@@ -4,11 +4,11 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.StateGuard.Listener;
 import dev.grapevine.codec.StateGuard.Suspect;
 import java.lang.reflect.Field;
-import java.lang.reflect.InaccessibleObjectException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.ObjectWriter;
@@ -65,11 +65,20 @@ final class StateVerifier {
     }
 
     private static boolean isRestored(Field field, Object value, Object copy) {
+        if (value.getClass() != copy.getClass()) {
+            return false;
+        }
         try {
-            field.setAccessible(true);
-            return value.getClass() == copy.getClass() && Objects.deepEquals(field.get(value), field.get(copy));
-        } catch (IllegalAccessException | InaccessibleObjectException ofTheJdk) {
-            return value.equals(copy);
+            if (!field.trySetAccessible()) { // a JDK class, which is no value unless it has equals, as Random has not
+                return value.equals(copy)
+                        || value.getClass().getMethod("equals", Object.class).getDeclaringClass() == Object.class;
+            }
+            Object written = field.get(value);
+            Object read = field.get(copy);
+            return Objects.deepEquals(written, read)
+                    || (written instanceof Pattern && written.toString().equals(String.valueOf(read)));
+        } catch (ReflectiveOperationException impossible) {
+            throw new IllegalStateException(impossible);
         }
     }
 

@@ -75,6 +75,16 @@ class DataClassesKotlinTest {
     }
 
     @Test
+    void aRegexComesBackAlthoughItsPatternIsNotWritten() throws ReflectiveOperationException {
+        Object filter = FIXTURES.loadClass("fixture.DataClassesKt")
+                .getMethod("getFilter")
+                .invoke(null);
+        Codec<Object> codec = codec(JsonMapper.shared(), filter);
+
+        assertThat(codec.decode(codec.encode(filter))).hasToString("Filter(regex=a+)");
+    }
+
+    @Test
     void anUpdateDoesNotKeepTheOtherNameOfAProperty() throws ReflectiveOperationException {
         Codec<Object> accounts = codec(WITH_MODULE, examples().get(2));
         Object unblocked = accounts.decode(Bytes.utf8("{\"name\":\"ann\",\"isBlocked\":false}"));

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import dev.grapevine.bytes.Bytes;
+import java.sql.Timestamp;
 import java.text.SimpleDateFormat;
 import java.time.Instant;
+import java.time.LocalDateTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -95,13 +97,13 @@ class JsonDatesTest {
                 .isEqualTo(MARCH);
     }
 
-    record Stamps(Instant instant, Date date) {}
+    record Stamps(Instant instant, LocalDateTime local, Date date) {}
 
     @Test
     @SuppressWarnings("JavaUtilDate")
     void theFormatsOfTheWebDoNotShortenADate() {
         Instant exact = MARCH.toInstant().plusNanos(123_456_789);
-        Stamps stamps = new Stamps(exact, Date.from(exact));
+        Stamps stamps = new Stamps(exact, LocalDateTime.ofInstant(exact, BERLIN), Date.from(exact));
         JsonMapper mapper = JsonMapper.builder()
                 .defaultDateFormat(new SimpleDateFormat("yyyy-MM-dd HH:mm:ss", Locale.ROOT))
                 .enable(DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS)
@@ -111,6 +113,18 @@ class JsonDatesTest {
 
         assertThat(codec.decode(codec.encode(stamps))).isEqualTo(stamps);
         assertThat(mapper.readValue(codec.encode(stamps).utf8(), Stamps.class)).isEqualTo(stamps);
+    }
+
+    @Test
+    @SuppressWarnings("JavaUtilDate")
+    void aTimestampKeepsItsNanoseconds() {
+        Instant exact = MARCH.toInstant().plusNanos(123_456_789);
+        Codec<Timestamp> codec = JsonCodec.of(Timestamp.class);
+        Bytes written = codec.encode(Timestamp.from(exact));
+
+        assertThat(codec.decode(written).toInstant()).isEqualTo(exact);
+        assertThat(JsonMapper.shared().readValue(written.utf8(), Date.class).getTime())
+                .isEqualTo(exact.toEpochMilli());
     }
 
     static final class OffsetOnly extends ValueDeserializer<ZonedDateTime> {

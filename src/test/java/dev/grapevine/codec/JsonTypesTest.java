@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -294,13 +295,19 @@ class JsonTypesTest {
         private final Clock clock = Clock.systemUTC();
         public int count;
 
+        private final Random random = new Random();
+
+        public Random getRandom() {
+            return random;
+        }
+
         public Clock getClock() {
             return clock;
         }
     }
 
     @Test
-    void aConstantFinalFieldThatCannotBeReadIsSkipped() {
+    void aFinalHelperThatCannotBeReadKeepsItsInitializer() {
         Timed timed = new Timed();
         timed.count = 3;
 
