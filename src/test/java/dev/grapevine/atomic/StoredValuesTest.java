@@ -23,12 +23,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The decisions of maps and atomic maps rest on what is stored, not on {@code equals} or on one encoding of it. */
 @NullMarked
+@Tag("ci")
 class StoredValuesTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);

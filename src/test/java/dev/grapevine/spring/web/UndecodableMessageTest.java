@@ -3,13 +3,18 @@ package dev.grapevine.spring.web;
 import static dev.grapevine.spring.web.StreamCluster.LONG;
 import static dev.grapevine.spring.web.StreamCluster.SOON;
 import static dev.grapevine.spring.web.StreamEvent.Kind.RESET;
+import static dev.grapevine.spring.web.StreamEvent.Kind.SNAPSHOT;
+import static dev.grapevine.spring.web.StreamEvent.Kind.SYNCED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +73,20 @@ class UndecodableMessageTest {
 
         assertThat(ann.seen()).containsExactly("ann:1", RESET, "ann:4");
         assertThat(bob.seen()).containsExactly("bob:2", RESET, "bob:3");
+    }
+
+    @Test
+    void aMapsStreamNeitherEndsAtAnUnreadableEntryNorRemovesIt() {
+        ReplicatedMap<String, String> written = cluster.node(1).map("m", Codecs.utf8());
+        written.putAll(Map.of("a", "1", "b", "new")).subscribe();
+        cluster.advance(SOON);
+        Browser<MapEntry<String, String>> page = new Browser<>();
+        site.connect(page, site.streams(0).of(cluster.node(0).map("m", OLD_VERSION)));
+
+        written.put("a", "new").then(written.put("c", "2")).subscribe();
+        cluster.advance(SOON);
+
+        assertThat(page.seen()).containsExactly(SNAPSHOT, new MapEntry<>("a", "1"), SYNCED, new MapEntry<>("c", "2"));
     }
 
     @Test
