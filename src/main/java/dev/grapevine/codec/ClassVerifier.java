@@ -84,7 +84,7 @@ final class ClassVerifier {
                 : failure instanceof InvalidTypeIdException unknown ? unknown.getBaseType() : null;
         JavaType culprit = named == null ? type : named;
         String remedy;
-        if (failure.getMessage().contains("Key deserializer")) {
+        if (failure.toString().contains("Key deserializer")) {
             remedy = "The keys of a nested map are text: give " + culprit.toCanonical()
                     + " a @JsonValue and a @JsonCreator, or use a list of entries";
         } else if (culprit.isAbstract() && !culprit.isContainerType()) {

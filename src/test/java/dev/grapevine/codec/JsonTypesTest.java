@@ -154,7 +154,7 @@ class JsonTypesTest {
     void aNestedKeyThatCannotBeReadIsRefused() {
         assertThatThrownBy(() -> copy(new Balances(Map.of(new CustomerId(7), 1L))))
                 .isInstanceOf(CodecException.class)
-                .hasMessageContaining(CustomerId.class.getName());
+                .hasMessageContaining("give " + CustomerId.class.getName() + " a @JsonValue");
     }
 
     /** As Lombok's {@code @Value} with a forced default constructor. */
