@@ -364,11 +364,12 @@ class DataTypesTest {
 
     /** As when an instance of a later version writes something new: no subscriber goes on with what was there before. */
     @Test
-    void aKeyWhoseValueCannotBeReadAnyMoreIsToldAsGone() {
+    void aLenientStreamReportsAKeyWhoseValueBecomesUnreadableAsRemoved() {
         SimulatedCluster cluster = start(2);
         List<String> told = new ArrayList<>();
         cluster.node(1)
                 .map("m", JsonCodec.of(Integer.class))
+                .withLenientReads()
                 .changes()
                 .subscribe(change -> told.add(change.key() + "=" + change.value()));
         ReplicatedMap<String, String> map = cluster.node(0).map("m", Codecs.utf8());
