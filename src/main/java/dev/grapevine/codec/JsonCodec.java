@@ -59,7 +59,7 @@ public final class JsonCodec<T> implements Codec<T> {
         this.reader = reader(mappers.values(), type);
     }
 
-    private static ObjectReader reader(JsonMapper mapper, JavaType type) {
+    static ObjectReader reader(JsonMapper mapper, JavaType type) {
         // Jackson treats a missing constructor argument as null, which would reject every added primitive field.
         ObjectReader reader = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
         return type.isPrimitive()

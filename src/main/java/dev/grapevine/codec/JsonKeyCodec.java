@@ -7,6 +7,7 @@ import org.jspecify.annotations.NullMarked;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -21,11 +22,12 @@ final class JsonKeyCodec<T> implements Codec<T>, SortingCodec {
     private final StateVerifier state;
     private final ObjectWriter writer;
     private final boolean isValueClass;
+    private final ListedKeys listed = new ListedKeys();
     private final Codec<T> sorted;
 
     JsonKeyCodec(JsonCodec<T> values, JsonMapper mapper, JavaType type) {
         this.values = values;
-        this.state = new StateVerifier(mapper.writerFor(type), this::decode);
+        this.state = new StateVerifier(mapper.writerFor(type), this::read);
         this.writer = state.watching(mapper.writerFor(type));
         this.isValueClass = Stream.of(type.getRawClass().getAnnotations())
                 .anyMatch(annotation -> annotation.annotationType().getName().equals("kotlin.jvm.JvmInline"));
@@ -42,15 +44,33 @@ final class JsonKeyCodec<T> implements Codec<T>, SortingCodec {
         try {
             Bytes json = values.validated(writer.writeValueAsBytes(key));
             state.verify(key);
-            return json;
+            return listed.storedForm(key, json);
         } catch (JacksonException failure) {
             throw JsonFaultLocator.locate(failure);
         }
     }
 
-    /** The Kotlin module reads a value class as its only property, but a mapper without the module writes an object. */
     @Override
+    @SuppressWarnings("ReferenceEquality") // a shared instance, such as a constant, must keep its own bytes
     public T decode(Bytes bytes) {
+        T key = read(bytes);
+        try {
+            Bytes encoded = sorted.encode(key);
+            // A store itself merges the encodings that differ only in their order.
+            boolean isFound = encoded.equals(bytes)
+                    || (sorted instanceof JsonKeyCodec<T>.Sorted sorting
+                            && encoded.equals(Bytes.wrap(sorting.inDecodedOrder(bytes.toArray()))));
+            if (!isFound && read(bytes) != key) {
+                listed.add(key, encoded, bytes);
+            }
+        } catch (JacksonException | CodecException unwritable) {
+            // reported when the caller uses the key
+        }
+        return key;
+    }
+
+    /** The Kotlin module reads a value class as its only property, but a mapper without the module writes an object. */
+    private T read(Bytes bytes) {
         try {
             return values.decode(bytes);
         } catch (JacksonException failure) {
@@ -80,8 +100,12 @@ final class JsonKeyCodec<T> implements Codec<T>, SortingCodec {
     private final class Sorted implements Codec<T>, SortingCodec {
         private final CanonicalJsonWriter canonical;
 
+        /** Also the application's own, because what it reads decides the order. */
+        private final ObjectReader reader;
+
         Sorted(JsonMapper mapper, JavaType type) {
             this.canonical = new CanonicalJsonWriter(mapper, type, state);
+            this.reader = JsonCodec.reader(mapper, type);
         }
 
         @Override
@@ -93,7 +117,7 @@ final class JsonKeyCodec<T> implements Codec<T>, SortingCodec {
         public Bytes encode(T key) {
             byte[] json = canonical.write(key);
             state.verify(key);
-            return values.validated(inDecodedOrder(json));
+            return listed.storedForm(key, values.validated(inDecodedOrder(json)));
         }
 
         /**
@@ -103,7 +127,7 @@ final class JsonKeyCodec<T> implements Codec<T>, SortingCodec {
         private byte[] inDecodedOrder(byte[] json) {
             byte[] again;
             try {
-                again = canonical.write(decode(Bytes.wrap(json)));
+                again = canonical.write(reader.readValue(json));
             } catch (RuntimeException undecodable) {
                 return json; // still usable for look-ups; decode reports the error
             }

@@ -40,7 +40,9 @@ record JsonMappers(JsonMapper plain, JsonMapper values, JsonMapper inspecting) {
                 .rebuild()
                 .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES) // makes the Kotlin module require them
                 .addModule(StateGuard.module(false))
-                .addModule(new SimpleModule("ordered sets").addAbstractTypeMapping(Set.class, LinkedHashSet.class));
+                .addModule(new SimpleModule(JsonMappers.class.getName())
+                        .addAbstractTypeMapping(Set.class, LinkedHashSet.class)
+                        .addDeserializer(Number.class, new ExactNumberDeserializer()));
         FinalFieldProperty.configure(builder, plain);
         OmittingPropertyWriter.configure(builder);
         PropertyNames.configure(builder, plain);

@@ -38,16 +38,12 @@ final class PropertyNames {
     /** Adds the Kotlin module if it is present. The names that are written stay those of {@code plain}. */
     static void configure(JsonMapper.Builder builder, JsonMapper plain) {
         builder.annotationIntrospector(new AnnotationIntrospectorPair(builder.annotationIntrospector(), new Aliases()));
-        if (plain.registeredModules().stream()
-                .anyMatch(module -> module.getClass().getName().equals(KOTLIN_MODULE))) {
-            return;
-        }
         try {
-            builder.addModule(Class.forName(KOTLIN_MODULE)
-                            .asSubclass(JacksonModule.class)
-                            .getConstructor()
-                            .newInstance())
-                    .addModule(new SimpleModule(Renamer.class.getName()).setSerializerModifier(new Renamer()));
+            Class<? extends JacksonModule> kotlin = Class.forName(KOTLIN_MODULE).asSubclass(JacksonModule.class);
+            if (plain.registeredModules().stream().noneMatch(kotlin::isInstance)) {
+                builder.addModule(kotlin.getConstructor().newInstance())
+                        .addModule(new SimpleModule(Renamer.class.getName()).setSerializerModifier(new Renamer()));
+            }
         } catch (ClassNotFoundException absent) {
             // the application does not use Kotlin
         } catch (ReflectiveOperationException failure) {

@@ -37,14 +37,19 @@ import tools.jackson.databind.ser.impl.UnknownSerializer;
 import tools.jackson.databind.util.NameTransformer;
 
 /**
- * Wraps the serializer of a class of which Jackson writes no state, or not all that the constructor takes. It reports
+ * Wraps the serializer of a class of which Jackson writes no state, or not all that its public API holds. It reports
  * each instance that has such fields to the {@link Listener} in the writer's attributes. Other types pay nothing.
  */
 @NullMarked
 final class StateGuard extends ValueSerializer<Object> {
 
-    /** An object with fields that are not written, and the type that it is written as. */
-    record Suspect(Object value, List<Field> fields, Class<?> declared) {}
+    /**
+     * An object with fields that are not written.
+     *
+     * @param declared the type that it is written as
+     * @param isPartial whether other fields are written, from which these may be derived
+     */
+    record Suspect(Object value, List<Field> fields, Class<?> declared, boolean isPartial) {}
 
     /** Also the key of the attribute. */
     interface Listener {
@@ -54,15 +59,18 @@ final class StateGuard extends ValueSerializer<Object> {
     private final ValueSerializer<Object> delegate;
     private final Class<?> declared;
     private final Predicate<String> isUnwritten;
+    private final boolean isPartial;
 
     @SuppressWarnings("unchecked")
-    private StateGuard(ValueSerializer<?> delegate, Class<?> declared, Predicate<String> isUnwritten) {
+    private StateGuard(
+            ValueSerializer<?> delegate, Class<?> declared, Predicate<String> isUnwritten, boolean isPartial) {
         this.delegate = (ValueSerializer<Object>) delegate;
         this.declared = declared;
         this.isUnwritten = isUnwritten;
+        this.isPartial = isPartial;
     }
 
-    /** A key may leave out arguments of its constructor, since it need not be read. */
+    /** A key may leave out a part of its state, since it need not be read. */
     static JacksonModule module(boolean isForKeys) {
         return new SimpleModule(StateGuard.class.getName()).setSerializerModifier(new Installer(isForKeys));
     }
@@ -79,7 +87,7 @@ final class StateGuard extends ValueSerializer<Object> {
             }
         }
         if (!fields.isEmpty() && context.getAttribute(Listener.class) instanceof Listener listener) {
-            listener.report(new Suspect(value, fields, declared));
+            listener.report(new Suspect(value, fields, declared, isPartial));
         }
         return value;
     }
@@ -106,12 +114,12 @@ final class StateGuard extends ValueSerializer<Object> {
 
     @Override
     public ValueSerializer<?> createContextual(SerializationContext context, @Nullable BeanProperty property) {
-        return new StateGuard(delegate.createContextual(context, property), declared, isUnwritten);
+        return new StateGuard(delegate.createContextual(context, property), declared, isUnwritten, isPartial);
     }
 
     @Override
     public ValueSerializer<Object> unwrappingSerializer(NameTransformer names) {
-        return new StateGuard(delegate.unwrappingSerializer(names), declared, isUnwritten);
+        return new StateGuard(delegate.unwrappingSerializer(names), declared, isUnwritten, isPartial);
     }
 
     @Override
@@ -141,6 +149,12 @@ final class StateGuard extends ValueSerializer<Object> {
         @Override
         public ValueSerializer<?> modifySerializer(
                 SerializationConfig config, BeanDescription.Supplier bean, ValueSerializer<?> serializer) {
+            Object[] constants = bean.getBeanClass().getEnumConstants();
+            if (constants != null
+                    && Stream.of(constants).map(Object::toString).distinct().count() < constants.length) {
+                return new StateGuard(
+                        serializer, bean.getBeanClass(), "name"::equals, false); // Jackson writes toString
+            }
             boolean isBean =
                     serializer instanceof BeanSerializerBase && bean.get().findAnyGetter() == null;
             if (!isBean && !(serializer instanceof UnknownSerializer)) {
@@ -151,18 +165,20 @@ final class StateGuard extends ValueSerializer<Object> {
             Set<String> ignored = ignored(config, bean.getClassInfo());
             Predicate<String> isWanted = name -> !ignored.contains(name.toLowerCase(Locale.ROOT));
             if (!isBean || properties.stream().noneMatch(property -> isState(property, type))) {
-                return new StateGuard(serializer, type, isWanted);
+                return new StateGuard(serializer, type, isWanted, false);
             }
-            Set<String> arguments = arguments(bean.get())
+            Set<String> unwritten = Stream.concat(arguments(bean.get()), accessed(type))
+                    .filter(name -> Stream.of(type.getMethods())
+                            .noneMatch(method -> method.getName().equalsIgnoreCase("get" + name)))
                     .filter(name -> properties.stream()
                             .noneMatch(property -> property.couldSerialize()
                                     && property.getInternalName().equals(name)))
                     .filter(isWanted.and(
                             name -> PropertyNames.hasField(type, name) && !PropertyNames.hasPredicate(type, name)))
                     .collect(Collectors.toSet());
-            return isForKeys || arguments.isEmpty()
+            return isForKeys || unwritten.isEmpty()
                     ? serializer
-                    : new StateGuard(serializer, type, arguments::contains);
+                    : new StateGuard(serializer, type, unwritten::contains, true);
         }
 
         private static Stream<String> arguments(BeanDescription bean) {
@@ -173,6 +189,18 @@ final class StateGuard extends ValueSerializer<Object> {
                             .filter(index -> !creator.param(index).hasAnnotation(JacksonInject.class))
                             .mapToObj(creator::implicitNameSimple)
                             .filter(Objects::nonNull);
+        }
+
+        /** Returns the names for which a class has a setter, or an accessor such as {@code id()}. */
+        private static Stream<String> accessed(Class<?> type) {
+            return Stream.of(type.getMethods()).<String>mapMulti((method, names) -> {
+                String name = method.getName();
+                if (method.getParameterCount() == 0 && method.getDeclaringClass() != Object.class) {
+                    names.accept(name);
+                } else if (method.getParameterCount() == 1 && name.startsWith("set") && name.length() > 3) {
+                    names.accept(Character.toLowerCase(name.charAt(3)) + name.substring(4));
+                }
+            });
         }
 
         /** A predicate such as {@code isEmpty()} is written, but stands for no field. */

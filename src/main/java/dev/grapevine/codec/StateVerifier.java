@@ -4,11 +4,11 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.StateGuard.Listener;
 import dev.grapevine.codec.StateGuard.Suspect;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.ObjectWriter;
@@ -52,7 +52,7 @@ final class StateVerifier {
             Suspect suspect = written.get(index);
             for (Field field : suspect.fields()) {
                 if (index >= read.size()
-                        || !isRestored(field, suspect.value(), read.get(index).value())) {
+                        || !isRestored(field, suspect, read.get(index).value())) {
                     throw refusal(suspect, field);
                 }
             }
@@ -64,26 +64,51 @@ final class StateVerifier {
                 writer.withAttribute(Listener.class, (Listener) suspects::add).writeValueAsBytes(value));
     }
 
-    private static boolean isRestored(Field field, Object value, Object copy) {
+    private static boolean isRestored(Field field, Suspect suspect, Object copy) {
+        Object value = suspect.value();
         if (value.getClass() != copy.getClass()) {
             return false;
         }
         try {
-            if (!field.trySetAccessible()) { // a JDK class, which is no value unless it has equals, as Random has not
-                return value.equals(copy)
-                        || value.getClass().getMethod("equals", Object.class).getDeclaringClass() == Object.class;
+            if (!field.trySetAccessible()) { // a class of the JDK
+                return value.equals(copy) || isHelper(value);
             }
             Object written = field.get(value);
             Object read = field.get(copy);
             return Objects.deepEquals(written, read)
-                    || (written instanceof Pattern && written.toString().equals(String.valueOf(read)));
-        } catch (ReflectiveOperationException impossible) {
-            throw new IllegalStateException(impossible);
+                    || (suspect.isPartial()
+                            && (isCached(field, value, copy)
+                                    || (written != null && read != null && isHelper(written))));
+        } catch (ReflectiveOperationException failure) {
+            throw new IllegalStateException("Cannot compare " + field, failure);
+        }
+    }
+
+    /** An object without {@code equals}, such as a {@code Random} or a {@code Pattern}, has no value to compare. */
+    private static boolean isHelper(Object object) throws NoSuchMethodException {
+        Class<?> type = object.getClass();
+        return !type.isArray() && type.getMethod("equals", Object.class).getDeclaringClass() == Object.class;
+    }
+
+    /** Returns whether the field's accessor computes the same value again. */
+    private static boolean isCached(Field field, Object value, Object copy) {
+        try {
+            Method accessor = value.getClass().getMethod(field.getName());
+            return accessor.getReturnType() != void.class
+                    && accessor.trySetAccessible()
+                    && Objects.deepEquals(accessor.invoke(value), accessor.invoke(copy));
+        } catch (ReflectiveOperationException noneOrFailed) {
+            return false;
         }
     }
 
     private static CodecException refusal(Suspect suspect, Field field) {
         Class<?> type = suspect.value().getClass();
+        if (suspect.value() instanceof Enum<?> constant) {
+            return new CodecException(
+                    "Constants of " + constant.getDeclaringClass().getName()
+                            + " have the same toString, which JSON uses. Give each its own name with @JsonProperty");
+        }
         return suspect.declared() == type || suspect.declared() == Object.class
                 ? new CodecException("JSON would lose the field '" + field.getName() + "' of " + type.getName()
                         + ". Make it a record, add getters, or annotate its fields with @JsonProperty."

@@ -18,9 +18,6 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * <p>The codecs accept unknown and missing properties even if that mapper rejects them, because two versions of a type
  * coexist during a rolling deployment. The mapper itself is not changed.
- *
- * <p>A subclass is written with the properties that it adds. A receiver sees them only if it declares that subclass, or
- * if the declared type has {@code JsonTypeInfo}.
  */
 public final class GrapevineJson {
 

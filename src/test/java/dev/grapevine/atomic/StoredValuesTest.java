@@ -234,6 +234,36 @@ class StoredValuesTest {
         assertThat(changes).hasSize(1);
     }
 
+    @Test
+    void anUpdateOfMergedValuesKeepsTheNewFieldOfTheEarlierOne() {
+        MapOptions<Old> most = MapOptions.<Old>defaults()
+                .withConflicts(Conflicts.merged((one, other) -> new Old(Math.max(one.logins(), other.logins()))));
+        ReplicatedMap<String, Old> old = cluster.node(0).map("m", Codecs.utf8(), JsonCodec.of(Old.class), most);
+        ReplicatedMap<String, New> fresh = cluster.node(1).map("m", JsonCodec.of(New.class));
+        cluster.partition(Set.of(0), Set.of(1, 2));
+        settle(fresh.put("k", new New(1, true)));
+        settle(old.put("k", new Old(2)));
+        cluster.heal();
+        cluster.await(old.awaitConverged(LIMIT), LIMIT);
+        assertThat(old.siblings("k")).containsExactly(new Old(2), new Old(1));
+
+        settle(old.update("k", account -> new Old(3)));
+
+        assertThat(fresh.get("k")).isEqualTo(new New(3, true));
+    }
+
+    @Test
+    void aListedKeyOfAnotherVersionFindsItsOwnEntry() {
+        ReplicatedMap<Old, String> old = cluster.node(0).map("m", JsonCodec.of(Old.class), Codecs.utf8());
+        settle(cluster.node(1).map("m", JsonCodec.of(New.class), Codecs.utf8()).put(new New(1, true), "v"));
+        Set<Old> listed = old.snapshot().keySet();
+
+        assertThat(listed).singleElement().extracting(old::get).isEqualTo("v");
+        assertThat(old.get(new Old(1))).isNull();
+        settle(old.removeAll(listed));
+        assertThat(old.size()).isZero();
+    }
+
     /** The example of the guide. */
     @Test
     void theHighestBidSurvivesConcurrentAndLaterOnes() {

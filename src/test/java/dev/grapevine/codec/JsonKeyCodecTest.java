@@ -2,6 +2,7 @@ package dev.grapevine.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.annotation.JsonAnySetter;
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -14,6 +15,7 @@ import dev.grapevine.internal.SortingCodec;
 import java.math.BigDecimal;
 import java.time.DayOfWeek;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -159,6 +161,45 @@ class JsonKeyCodecTest {
         Codec<Tree> keys = JsonCodec.of(Tree.class).forKeys();
 
         assertThat(keys.decode(keys.encode(tree))).isEqualTo(tree);
+    }
+
+    static final class Tagged {
+        public Set<String> tags = Set.of();
+    }
+
+    @Test
+    void aDecodedKeyKeepsItsStoredBytesUntilItIsChanged() {
+        Codec<Tagged> keys = JsonCodec.of(Tagged.class).forKeys();
+        Bytes stored = Bytes.utf8("{\"tags\":[\"a\"],\"removed\":1}");
+        Tagged listed = keys.decode(stored);
+
+        assertThat(keys.encode(listed)).isEqualTo(stored);
+        listed.tags = Set.of("b");
+        assertThat(keys.encode(listed).utf8()).isEqualTo("{\"tags\":[\"b\"]}");
+    }
+
+    record Scoped(Object scope, OffsetDateTime at) {}
+
+    @Test
+    void aKeyThatTheApplicationsMapperReadsWithLossKeepsItsOrder() {
+        Scoped key = new Scoped(new Point(1, 2), OffsetDateTime.parse("2027-03-01T00:30:00+01:00"));
+        Codec<Scoped> keys = JsonCodec.of(Scoped.class).forKeys();
+        Bytes stored = Bytes.wrap(JsonMapper.shared().writeValueAsBytes(key));
+
+        assertThat(keys.encode(key)).isEqualTo(stored);
+        assertThat(keys.encode(keys.decode(stored))).isEqualTo(stored);
+    }
+
+    enum Level {
+        @JsonAlias("WARN")
+        WARNING
+    }
+
+    @Test
+    void decodingAnAliasDoesNotChangeTheBytesOfAConstant() {
+        Codec<Level> keys = JsonCodec.of(Level.class).forKeys();
+
+        assertThat(keys.encode(keys.decode(Bytes.utf8("\"WARN\""))).utf8()).isEqualTo("\"WARNING\"");
     }
 
     /** Builds the key in both iteration orders. */

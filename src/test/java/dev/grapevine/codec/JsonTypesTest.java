@@ -9,6 +9,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.grapevine.bytes.Bytes;
+import java.math.BigDecimal;
 import java.time.Clock;
 import java.time.DayOfWeek;
 import java.util.ArrayList;
@@ -243,6 +244,88 @@ class JsonTypesTest {
     void anArgumentOfTheConstructorThatIsNotWrittenIsRefused() {
         assertThatThrownBy(() -> copy(new Hidden("ann", 7)))
                 .hasMessageContaining("'rank' of " + Hidden.class.getName());
+    }
+
+    static final class Partial {
+        public String name = "ann";
+        private int rank;
+        private int score;
+        private @Nullable String label;
+        private final StringBuilder buffer = new StringBuilder();
+
+        public int rank() {
+            return rank;
+        }
+
+        public void setScore(int value) {
+            score = value;
+        }
+
+        public StringBuilder buffer() {
+            return buffer;
+        }
+
+        public String label() {
+            if (label == null) {
+                label = "user " + name;
+            }
+            return label;
+        }
+    }
+
+    @Test
+    void anUnwrittenFieldWithAnAccessorOrSetterIsRefusedUnlessItIsDerived() {
+        Partial ranked = new Partial();
+        ranked.rank = 7;
+        Partial scored = new Partial();
+        scored.setScore(7);
+        Partial cached = new Partial();
+        String label = cached.label();
+
+        assertThatThrownBy(() -> copy(ranked)).hasMessageContaining("'rank' of " + Partial.class.getName());
+        assertThatThrownBy(() -> copy(scored)).hasMessageContaining("'score' of " + Partial.class.getName());
+        assertThat(copy(cached).label()).isEqualTo(label);
+    }
+
+    enum Ticket {
+        NEW,
+        REOPENED;
+
+        @Override
+        public String toString() {
+            return "Open";
+        }
+    }
+
+    @Test
+    void aConstantThatIsWrittenLikeAnotherIsRefused() {
+        assertThat(copy(Ticket.NEW)).isEqualTo(Ticket.NEW);
+        assertThatThrownBy(() -> copy(Ticket.REOPENED))
+                .hasMessageContaining(Ticket.class.getName())
+                .hasMessageContaining("@JsonProperty");
+    }
+
+    @Test
+    void anUntypedNumberKeepsEveryDigit() {
+        List<Object> numbers =
+                new ArrayList<>(List.of(new BigDecimal("12345678901234567.10"), 0.1 + 0.2, -0.0, 1e300, 7));
+
+        assertThat(copy(numbers)).isEqualTo(numbers);
+    }
+
+    static final class Priced {
+        private final Map<Ping, Integer> table = Map.of();
+        public int count;
+
+        public Map<Ping, Integer> getTable() {
+            return table;
+        }
+    }
+
+    @Test
+    void aFinalFieldOfATypeThatJacksonCannotReadLeavesTheValueReadable() {
+        assertThat(JsonCodec.of(Priced.class).decode(Bytes.utf8("{\"count\":3,\"table\":{}}")).count)
+                .isEqualTo(3);
     }
 
     static final class Settings {
