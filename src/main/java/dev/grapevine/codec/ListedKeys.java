@@ -1,13 +1,15 @@
 package dev.grapevine.codec;
 
 import dev.grapevine.bytes.Bytes;
-import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The stored bytes of decoded keys that encode differently, such as those of a version with other fields. A key is known
@@ -16,40 +18,46 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class ListedKeys {
 
-    private record Origin(Bytes encoded, Bytes stored) {}
+    private static final class Origin extends WeakReference<Object> {
+        private final Bytes encoded;
+        private final Bytes stored;
 
-    private final Map<Identity, Origin> origins = new ConcurrentHashMap<>();
+        Origin(Object key, Bytes encoded, Bytes stored, ReferenceQueue<Object> queue) {
+            super(key, queue);
+            this.encoded = encoded;
+            this.stored = stored;
+        }
+    }
+
+    /** By the key's own encoding, and the latest first, since callers use a key soon after they have listed it. */
+    private final Map<Bytes, Deque<Origin>> origins = new ConcurrentHashMap<>();
+
     private final ReferenceQueue<Object> collected = new ReferenceQueue<>();
 
-    void add(Object key, Bytes encoded, Bytes stored) {
-        for (Reference<?> gone = collected.poll(); gone != null; gone = collected.poll()) {
-            origins.remove(gone);
+    synchronized void add(Object key, Bytes encoded, Bytes stored) {
+        Set<Bytes> stale = new HashSet<>();
+        while (collected.poll() instanceof Origin gone) {
+            stale.add(gone.encoded);
         }
-        origins.put(new Identity(key, collected), new Origin(encoded, stored));
+        for (Bytes each : stale) {
+            origins.computeIfPresent(each, (same, known) -> {
+                known.removeIf(origin -> origin.refersTo(null));
+                return known.isEmpty() ? null : known;
+            });
+        }
+        origins.computeIfAbsent(encoded, same -> new ConcurrentLinkedDeque<>())
+                .push(new Origin(key, encoded, stored, collected));
     }
 
     /** Returns the bytes that a key was decoded from, unless the caller has changed it since. */
     Bytes storedForm(Object key, Bytes encoded) {
-        Origin origin = origins.isEmpty() ? null : origins.get(new Identity(key, null));
-        return origin != null && origin.encoded.equals(encoded) ? origin.stored : encoded;
-    }
-
-    private static final class Identity extends WeakReference<Object> {
-        private final int hash;
-
-        Identity(Object key, @Nullable ReferenceQueue<Object> queue) {
-            super(key, queue);
-            this.hash = System.identityHashCode(key);
-        }
-
-        @Override
-        public boolean equals(@Nullable Object other) {
-            return other == this || (other instanceof Identity that && !refersTo(null) && refersTo(that.get()));
-        }
-
-        @Override
-        public int hashCode() {
-            return hash;
-        }
+        Deque<Origin> known = origins.isEmpty() ? null : origins.get(encoded);
+        return known == null
+                ? encoded
+                : known.stream()
+                        .filter(origin -> origin.refersTo(key))
+                        .map(origin -> origin.stored)
+                        .findFirst()
+                        .orElse(encoded);
     }
 }
