@@ -15,6 +15,7 @@ import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.membership.Quorum;
 import dev.grapevine.observe.GrapevineTracing;
+import dev.grapevine.protocol.step.Input.Confirm.What;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.queue.QueueAdmin;
@@ -37,6 +38,7 @@ import dev.grapevine.replicated.ReplicatedSet;
 import dev.grapevine.replicated.StoreStats;
 import dev.grapevine.request.RequestService;
 import dev.grapevine.runtime.call.CallRuntime;
+import dev.grapevine.runtime.ingress.Ingress;
 import dev.grapevine.runtime.lease.LeaseRuntime;
 import dev.grapevine.runtime.limit.BucketRuntime;
 import dev.grapevine.runtime.node.AtomicMapRegistry;
@@ -86,6 +88,7 @@ final class DefaultGrapevine implements Grapevine {
     private final NodeStorage storage;
     private final BackupWriter backups;
     private final DataTypeFactory dataTypes;
+    private final Ingress ingress;
     private final StoreDropper dropper;
     private final LeaseRuntime leases;
     private final AtomicMapRegistry atomicMaps;
@@ -107,7 +110,8 @@ final class DefaultGrapevine implements Grapevine {
         this.storage = node.storage();
         this.backups = new BackupWriter(node);
         this.dataTypes = new DataTypeFactory(node);
-        this.dropper = new StoreDropper(views.stores(), node.ingress());
+        this.ingress = node.ingress();
+        this.dropper = new StoreDropper(views.stores(), ingress);
         this.leases = new LeaseRuntime(node.leaseNode(dataTypes, Mono.defer(this::announced)));
         this.atomicMaps = new AtomicMapRegistry(node, dataTypes, leases);
         this.joiner = new NodeJoiner(node);
@@ -379,6 +383,15 @@ final class DefaultGrapevine implements Grapevine {
     public Mono<Boolean> dropStore(String name) {
         Objects.requireNonNull(name, "name");
         return ready().then(Mono.defer(() -> dropper.drop(name)));
+    }
+
+    @Override
+    public Mono<Void> awaitConverged(String store, Replicas replicas, Duration timeout) {
+        HandleRegistry.checkName("store", store);
+        Objects.requireNonNull(replicas, "replicas");
+        Objects.requireNonNull(timeout, "timeout");
+        return Mono.defer(
+                () -> ingress.onEventLoop(views.confirmations().await(store, replicas, timeout, What.CONVERGED)));
     }
 
     @Override

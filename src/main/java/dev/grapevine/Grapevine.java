@@ -560,6 +560,18 @@ public interface Grapevine extends AutoCloseable {
     Mono<Boolean> dropStore(String name);
 
     /**
+     * Waits until this member and enough others have the same writes of a store, without opening it. Chain it after
+     * {@link #dropStore} to have the removals confirmed. The enqueued jobs are in the store {@code grapevine.jobs}.
+     *
+     * @param store the name, as in {@link #storeStats()}
+     * @param replicas how many members are required
+     * @param timeout the maximum time to wait
+     * @return a {@code Mono} that completes, or fails with a {@link dev.grapevine.replicated.NotConfirmedException}
+     * @since 0.10.0
+     */
+    Mono<Void> awaitConverged(String store, Replicas replicas, Duration timeout);
+
+    /**
      * Opens a replicated map with string keys.
      *
      * @param name the map name, 1 to 128 characters

@@ -546,6 +546,7 @@ class ApiBlockHoundTest {
         AtomicInteger backups = new AtomicInteger();
         cluster.contend(
                 emits(true, key -> node.map(key, TEXT).put("k", "v").then(node.dropStore(key))),
+                key -> node.awaitConverged(key, Replicas.all(), PATIENCE),
                 emits(key -> node.storeStats()),
                 emits(Optional.empty(), key -> node.currentStorage()),
                 emits(key -> node.latestComparisons()),

@@ -489,6 +489,11 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     }
 
     @Override
+    public void deadLetterExpired(String queue) {
+        queues.of(queue).expired();
+    }
+
+    @Override
     public void jobBacklogChanged(String queue, long jobs, long bytes) {
         queues.of(queue).backlogChanged(queue, jobs, bytes);
     }

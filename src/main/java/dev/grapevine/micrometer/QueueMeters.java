@@ -21,6 +21,7 @@ final class QueueMeters implements MetersByName.Group {
             new OutcomeTimers("grapevine.jobs", "Time from sending a job until it ends, including all attempts");
     private final LongAdder retries = new LongAdder();
     private final LongAdder deadLetters = new LongAdder();
+    private final LongAdder expired = new LongAdder();
 
     /** By queue, so that queues that share a tag add up. Only queues with unfinished jobs have an entry. */
     private final Map<String, Backlog> backlogs = new ConcurrentHashMap<>();
@@ -34,6 +35,10 @@ final class QueueMeters implements MetersByName.Group {
 
     void retried() {
         retries.increment();
+    }
+
+    void expired() {
+        expired.increment();
     }
 
     void backlogChanged(String queue, long jobs, long bytes) {
@@ -68,6 +73,10 @@ final class QueueMeters implements MetersByName.Group {
         FunctionCounter.builder("grapevine.jobs.dead.letters", deadLetters, LongAdder::sum)
                 .tags(tags)
                 .description("Jobs that were given up")
+                .register(registry);
+        FunctionCounter.builder("grapevine.jobs.dead.letters.expired", expired, LongAdder::sum)
+                .tags(tags)
+                .description("Dead letters that this member has deleted at the end of their retention")
                 .register(registry);
     }
 }

@@ -4,6 +4,7 @@ import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.membership.Quorum;
 import dev.grapevine.observe.GrapevineObserver.DropReason;
 import dev.grapevine.protocol.frame.Lane;
@@ -204,6 +205,11 @@ final class CompositeObserver implements GrapevineObserver {
     }
 
     @Override
+    public void deadLetterExpired(String queue) {
+        each(observer -> observer.deadLetterExpired(queue));
+    }
+
+    @Override
     public void jobBacklogChanged(String queue, long jobs, long bytes) {
         each(observer -> observer.jobBacklogChanged(queue, jobs, bytes));
     }
@@ -221,6 +227,11 @@ final class CompositeObserver implements GrapevineObserver {
     @Override
     public void storageLoaded(long entries, long nanos) {
         each(observer -> observer.storageLoaded(entries, nanos));
+    }
+
+    @Override
+    public void uncleanShutdownDetected(Origin previous) {
+        each(observer -> observer.uncleanShutdownDetected(previous));
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.membership.Quorum;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.JoinState;
@@ -267,6 +268,15 @@ public interface GrapevineObserver {
     default void jobRetried(String queue) {}
 
     /**
+     * Called when this member has deleted a dead letter at the end of its retention. One member does so for each letter,
+     * or one on each side of a partition.
+     *
+     * @param queue the name of the queue
+     * @since 0.10.0
+     */
+    default void deadLetterExpired(String queue) {}
+
+    /**
      * Reports the unfinished jobs that this member has sent to a queue, whenever they change.
      *
      * @param queue the name of the queue
@@ -297,6 +307,15 @@ public interface GrapevineObserver {
      * @param nanos how long loading took
      */
     default void storageLoaded(long entries, long nanos) {}
+
+    /**
+     * Called during the bind if the previous run in the storage directory did not shut down cleanly: it crashed, lost
+     * its power, or could not store its last changes. A copied directory, or one on Windows, does not reveal that.
+     *
+     * @param previous the origin of that run
+     * @since 0.10.0
+     */
+    default void uncleanShutdownDetected(Origin previous) {}
 
     /**
      * Reports the status of the storage after the load, and then whenever it changes.

@@ -143,8 +143,8 @@ public interface WorkQueue<T> {
      * jobs of its key wait for it.
      *
      * @param id the id of the job
-     * @return a {@code Mono} that emits whether there was such a job, other than a dead letter, once the other members
-     *     know that it is withdrawn
+     * @return a {@code Mono} that emits whether there was such a job, other than a dead letter, once the reachable
+     *     members know that it is withdrawn
      */
     Mono<Boolean> cancel(String id);
 

@@ -57,6 +57,7 @@ public final class SimulatedDisk {
     private int alterations;
     private byte[] identity = new byte[0];
     private byte[] durableIdentity = identity;
+    private boolean isIdentityFinal;
 
     SimulatedDisk(SimulationContext context, SimulatedHost host) {
         this.context = context;
@@ -272,11 +273,17 @@ public final class SimulatedDisk {
         }
 
         @Override
+        public boolean isIdentityFinal() {
+            return isIdentityFinal || identity.length == 0;
+        }
+
+        @Override
         public void writeIdentity(byte[] record, boolean isFinal) {
             abortIfKilled();
             if (identity.length > 0 || directory.bytes() < capacity) { // overwriting needs no space
                 identity = record.clone();
                 durableIdentity = identity;
+                isIdentityFinal = isFinal;
             }
         }
 

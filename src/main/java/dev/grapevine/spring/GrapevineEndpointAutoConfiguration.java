@@ -50,6 +50,13 @@ public class GrapevineEndpointAutoConfiguration {
     }
 
     @Bean
+    @ConditionalOnBean(GrapevineStoresEndpoint.class)
+    @ConditionalOnAvailableEndpoint(exposure = EndpointExposure.WEB)
+    GrapevineStoresEndpointWebExtension grapevineStoresEndpointWebExtension(GrapevineStoresEndpoint endpoint) {
+        return new GrapevineStoresEndpointWebExtension(endpoint);
+    }
+
+    @Bean
     @ConditionalOnBean(Grapevine.class)
     @ConditionalOnProperty(StorageConfigurer.BACKUP_PATH)
     @ConditionalOnAvailableEndpoint

@@ -1,19 +1,22 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.spring.support.MajorityGuard;
 import java.util.List;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
 import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
+import reactor.core.publisher.Mono;
 
 /**
  * Lists and drops stores. Dropping must be enabled with {@code management.endpoint.grapevinestores.access}. The name is a
  * parameter rather than a path segment, because it may contain any character.
  *
  * <p>{@code management.endpoints.access.default=unrestricted} enables dropping too. In the response, {@code dropped} is
- * false if the store had no entries. A store that cannot be dropped gives status 400.
+ * false if the store had no entries. A store that cannot be dropped gives status 400. A drop needs a majority, as in
+ * the console.
  */
 @Endpoint(id = "grapevinestores", defaultAccess = Access.READ_ONLY)
 final class GrapevineStoresEndpoint {
@@ -41,7 +44,9 @@ final class GrapevineStoresEndpoint {
     @DeleteOperation
     public Drop drop(String name) {
         try {
-            return new Drop(name, Boolean.TRUE.equals(grapevine.dropStore(name).block()));
+            MajorityGuard majority = new MajorityGuard(grapevine);
+            Mono<Boolean> drop = majority.check(name).then(majority.confirm(name, grapevine.dropStore(name)));
+            return new Drop(name, Boolean.TRUE.equals(drop.block()));
         } catch (IllegalArgumentException refused) {
             String reason = String.valueOf(refused.getMessage());
             throw new InvalidEndpointRequestException(reason, reason, refused);

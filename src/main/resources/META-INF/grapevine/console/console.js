@@ -1,6 +1,6 @@
 // Refreshes the page, and handles its buttons.
 
-import {byId, count, duration, html, render} from './dom.js';
+import {byId, count, duration, html, list, render} from './dom.js';
 import {problemsOf} from './problems.js';
 import {JOBS_PER_PAGE, attention, drawing, jobs, locks, members, queues, stores, tasks} from './sections.js';
 import {act, latestReads, read} from './server.js';
@@ -115,8 +115,12 @@ async function perform(request, label) {
   report('Working…', 'plain');
   const arbiters = shown.members.filter(member => member.report && member.report.health.state !== 'LEFT');
   await act(request, (arbiters.find(member => member.id === latest.self) ?? arbiters[0])?.report.origin).then(
-    ({changed}) => report(changed == null ? 'The answer was lost. The action has probably run, and was not repeated. Check the result.' : describe(changed), changed == null ? 'warning' : 'good', changed == null ? 20000 : 6000),
-    error => report(`${label} failed: ${error.message}.`, 'critical', 20000));
+    ({changed, unreached}) => {
+      if (changed == null) report('The answer was lost. The action may have run, and was not repeated. Check the result.', 'warning', 20000);
+      else if (unreached) report(`The job is gone from a majority, but may still run on ${list(unreached)}, which did not answer.`, 'warning', 20000);
+      else report(describe(changed), 'good', 6000);
+    },
+    error => report(`${label} ${error.isUnconfirmed ? 'is not confirmed' : 'failed'}: ${error.message}.`, error.isUnconfirmed ? 'warning' : 'critical', 20000));
   await refresh(true);
   if (document.activeElement === document.body && request.id) byId('jobs').focus({preventScroll: true}); // its row is gone
 }

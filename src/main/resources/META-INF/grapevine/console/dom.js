@@ -72,7 +72,23 @@ export function when(status, time) {
 /** The buttons carry their request as data, so that a refresh need not rebind listeners. */
 export const viewButton = (text, view, attributes) => html('button', {'data-view': JSON.stringify(view), ...attributes}, text);
 
+/** Returns why the answering instance cannot speak for the cluster, if it cannot. */
+export function doubtOf({quorum, members, self}) {
+  if (quorum && !quorum.isMajority) return 'this instance has no majority';
+  return members.find(member => member.id === self).report?.ready === false && 'this instance is not ready';
+}
+
 export function actionButton(status, text, action, name, id) {
   const label = name && `${text}: ${id ?? name}`;
-  return status.canAct && html('button', {'data-key': action, 'data-action': JSON.stringify({action, name, id}), 'aria-label': label}, text);
+  const doubt = action !== 'retire-members' && doubtOf(status);
+  return status.canAct && html('button', {
+    'data-key': action, 'data-action': JSON.stringify({action, name, id}), 'aria-label': label,
+    'aria-disabled': doubt && 'true', title: doubt && `Unavailable: ${doubt}`}, text);
+}
+
+/** Groups buttons, with the reason why some of them are disabled. */
+export function buttons(...all) {
+  const present = flatten(all);
+  const reason = present.find(button => button.title)?.title;
+  return present.length > 0 && html('div', {class: 'buttons'}, reason && html('small', {}, reason), present);
 }

@@ -1,6 +1,6 @@
 // Derives the problems from a status, each with its remedy. Most mirror an alert rule, without its delay.
 
-import {THRESHOLDS, actionButton, age, count, duration, html, list, number, secondsSince, size, viewButton} from './dom.js';
+import {THRESHOLDS, actionButton, age, count, doubtOf, duration, html, list, number, secondsSince, size, viewButton} from './dom.js';
 import {pairs} from './mesh.js';
 
 const critical = (key, text, remedy, ...buttons) => ({level: 'critical', key, text, remedy, buttons});
@@ -40,6 +40,7 @@ const INCIDENTS = {
   lost: (n, topic) => [`never received ${count(n, 'message')} of topic “${topic}”`, 'Look for a partition, pause or crash. Raise retainedBytes to bridge longer ones.'],
   missed: (n, topic) => [`has a subscriber that missed ${count(n, 'message')} of topic “${topic}”`, 'Its log names the cause. Use backpressure for a slow subscriber.'],
   unserved: (n, service) => [`found no responder for ${count(n, 'request')} to “${service}”`, 'Start an instance that serves it, or check the name.'],
+  expired: (n, queue) => [`deleted ${count(n, 'expired dead job')} of queue “${queue}”`, 'Its log names them. Retry or drop dead jobs before their retention ends.'],
   rejected: (n, reason) => [`rejected input as ${reason} ${count(n, 'time')}`, 'Its log has the details. Align the certificates, versions, limits or types of the members.']
 };
 
@@ -70,7 +71,7 @@ export function problemsOf(status, outsiders, reads) {
   const all = [
     outside.length > 0 && critical('split', `The instances at this address do not form one cluster. Running, but cut off: ${list(outside.map(member => member.name))}.`,
       'Check that all have the same cluster name and seeds, and can reach each other’s Grapevine port.'),
-    ...memberProblems(status, outside), ...crashProblems(status, outside), ...readProblems(reads), ...healthProblems(status, reporting),
+    ...memberProblems(status, outside), ...crashProblems(status, outside), ...shutdownProblems(status), ...readProblems(reads), ...healthProblems(status, reporting),
     ...linkProblems(status), ...stateProblems(status, reporting), ...queueProblems(status), ...taskProblems(status),
     ...reporting.flatMap(member => member.report.incidents.filter(each => INCIDENTS[each.kind]).map(each => {
       const [text, remedy] = INCIDENTS[each.kind](each.count, each.subject);
@@ -95,7 +96,7 @@ function* memberProblems(status, outside) {
   }
 }
 
-/** An instance does not know of its own crashes, so this merges what all have seen. Those with one id or address share a sentence. */
+/** Merges the crashes that all instances have seen. Those with one id or address share a sentence. */
 function* crashProblems(status, outside) {
   const present = status.members.filter(member => member.status !== 'DEAD');
   const dead = status.members.filter(member => member.status === 'DEAD');
@@ -117,6 +118,16 @@ function* crashProblems(status, outside) {
       ? warning(`crash ${address}`, `${last.name} crashed ${ago}, and has restarted.`, 'Its previous log or the platform names the cause, such as the memory limit or a failed liveness probe.')
       : warning(`crash ${address}`, `${last.name} was declared dead ${ago}, without a graceful shutdown.`, `It has crashed, hangs or is cut off. Check the process at ${address}, and then the network.`);
   }
+}
+
+/** No member sees a crash of all, but each learns of its own from its storage. */
+function* shutdownProblems(status) {
+  const seen = status.members.flatMap(member => member.report?.crashes ?? []).map(crash => crash.origin);
+  const unseen = status.members.filter(({report}) => report?.uncleanShutdown && !seen.includes(report.uncleanShutdown.origin));
+  if (unseen.length === 0) return;
+  const last = unseen.map(member => member.report.uncleanShutdown.restarted).sort((a, b) => Date.parse(a) - Date.parse(b)).at(-1);
+  yield warning('shutdown', `${list(unseen.map(member => member.name))} restarted ${age(status, last)} ago, after a crash or an unclean shutdown.`,
+    'The previous logs or the platform name the cause, such as a kill, a power cut or a failed disk.');
 }
 
 function* readProblems(reads) {
@@ -189,6 +200,7 @@ function* queueProblems(status) {
 }
 
 function* taskProblems(status) {
+  if (doubtOf(status)) return; // the others may have run them
   for (const {name, last, next, isLocal} of tasksOf(status)) {
     const run = isLocal && actionButton(status, 'Run now', 'run-task', name);
     if (last?.status === 'INTERRUPTED') {

@@ -1,6 +1,6 @@
 // Turns a status into the content of each section.
 
-import {THRESHOLDS, actionButton, age, count, duration, html, list, number, secondsSince, size, viewButton, when} from './dom.js';
+import {THRESHOLDS, actionButton, age, buttons, count, doubtOf, duration, html, list, number, secondsSince, size, viewButton, when} from './dom.js';
 import {edge, node, pairs, place} from './mesh.js';
 import {linkBetween, tasksOf} from './problems.js';
 
@@ -13,7 +13,7 @@ const capitalize = text => text[0].toUpperCase() + text.slice(1).toLowerCase();
 const name = text => html('span', {class: 'name'}, text);
 const note = (...content) => html('small', {}, content);
 const badge = (level, text) => html('span', {class: `badge ${level}`}, text);
-const buttons = (...all) => all.flat().some(Boolean) && html('div', {class: 'buttons'}, all);
+const unknown = doubt => html('p', {class: 'summary'}, badge('warning', 'Unknown'), ` because ${doubt}.`);
 
 /** A heading that starts with "#" marks a numeric column. On a phone, each cell shows its heading. */
 function table(headings, items, cells, empty, key = item => item.id ?? item.name) {
@@ -93,13 +93,13 @@ function agreement(status, store) {
   const busy = peers.filter(peer => peer.missing > 0 && !behind.includes(peer));
   const equal = peers.filter(peer => peer.missing === 0);
   const unchecked = Math.max(...equal.map(peer => secondsSince(status, peer.at)));
-  const unknown = peers.filter(peer => !peer.at);
+  const uncompared = peers.filter(peer => !peer.at);
   const line = (some, level, verdict, detail) => some.length > 0 && html('div', {'data-key': verdict}, badge(level, verdict), ` ${detail()}`);
   return peers.length === 0 ? 'No peers' : [
     line(behind, 'warning', 'Differs', () => `from ${names(behind)} for ${age(status, times(behind)[0])}, by ${count(Math.max(...behind.map(peer => peer.missing)), 'write')}`),
     line(busy, 'plain', 'In flight', () => `with ${names(busy)}`),
     line(equal, 'good', 'Agrees', () => `with ${names(equal)} for ${age(status, times(equal).at(-1))}${unchecked > 30 ? ` (last compared ${duration(unchecked)} ago)` : ''}`),
-    line(unknown, 'plain', 'Not compared', () => `with ${names(unknown)}`)];
+    line(uncompared, 'plain', 'Not compared', () => `with ${names(uncompared)}`)];
 }
 
 export function stores(status, view) {
@@ -143,6 +143,7 @@ export function jobs(status, {queue, state}, page) {
 }
 
 export function tasks(status, view) {
+  if (doubtOf(status)) return unknown(doubtOf(status));
   const level = {SUCCEEDED: 'good', RUNNING: 'plain'};
   return table(['Task', 'Last run', 'Next run', ''], tasksOf(status).filter(task => task.name.toLowerCase().includes(view.filter.trim().toLowerCase())),
     task => [name(task.name),
@@ -154,6 +155,7 @@ export function tasks(status, view) {
 }
 
 export function locks(status, view) {
+  if (doubtOf(status)) return unknown(doubtOf(status));
   return [
     table(['Name', 'Holder', '#Held for'], status.locks.items,
       lock => [name(lock.name), lock.holder ?? 'A member that is gone, until the lease expires', age(status, lock.since)], view.filter ? 'No lock matches.' : 'No lock is held.'),

@@ -30,7 +30,7 @@ async function exchange(url, options, timeout) {
   const status = response?.type === 'opaqueredirect' ? 401 : response?.status ?? 0;
   const [cause, remedy] = CAUSES[status] ?? ['Unexpected answer', 'The log of the instance or the balancer has the details.'];
   const message = `${typeof body?.retryable === 'boolean' ? body.error : cause}${status ? ` (HTTP ${status})` : ''}`;
-  return {error: Object.assign(new Error(message), {status, remedy, isFinal: body?.retryable === false, mayHaveRun: !body?.retryable && (status < 400 || status >= 500)})};
+  return {error: Object.assign(new Error(message), {status, remedy, isUnconfirmed: body?.unconfirmed, isFinal: body?.retryable === false, mayHaveRun: !body?.retryable && (status < 400 || status >= 500)})};
 }
 
 async function repeat(attempts, request) {

@@ -51,6 +51,14 @@ class CallMetersTest {
     }
 
     @Test
+    void expiredDeadLettersAreCountedApartFromNewOnes() {
+        observer.deadLetterExpired("mails");
+
+        assertThat(count("grapevine.jobs.dead.letters.expired", "mails")).isOne();
+        assertThat(count("grapevine.jobs.dead.letters", "mails")).isZero();
+    }
+
+    @Test
     void servicesQueuesAndTopicsEachHaveTheirOwnLimitOfNames() {
         for (String name : List.of("a", "b", "c", "d")) {
             observer.published("topic-" + name, 1);

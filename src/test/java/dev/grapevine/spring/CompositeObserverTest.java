@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.grapevine.InitialSyncs;
+import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.membership.Quorum;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.observe.GrapevineObserver.DropReason;
@@ -102,10 +104,12 @@ class CompositeObserverTest {
         observer.requestEnded("prices", CallOutcome.SUCCESS, 1);
         observer.jobEnded("mails", CallOutcome.SUCCESS, 1);
         observer.jobRetried("mails");
+        observer.deadLetterExpired("mails");
         observer.jobBacklogChanged("mails", 1, 300);
         observer.storedJobsChanged(FixedStats.empty("mails"));
         observer.stateSizeChanged(1, 2);
         observer.storageLoaded(1, 1);
+        observer.uncleanShutdownDetected(new Origin(new MemberId(1, 2), 3));
         observer.storageChanged(new StorageStatus("/data", SyncPolicy.ALWAYS, 1, 0, null, List.of()));
         observer.storageSynced(1);
         observer.snapshotWritten(1, 1);

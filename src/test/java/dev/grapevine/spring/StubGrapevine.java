@@ -135,6 +135,11 @@ abstract class StubGrapevine implements Grapevine {
     }
 
     @Override
+    public Mono<Void> awaitConverged(String store, Replicas replicas, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
     public Mono<Boolean> dropStore(String name) {
         throw new UnsupportedOperationException();
     }

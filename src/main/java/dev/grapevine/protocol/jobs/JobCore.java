@@ -72,6 +72,7 @@ public final class JobCore {
     private final WorkerTracker workers;
     private final AttemptScheduler attempts;
     private final JobAdopter adopter;
+    private final DeadLetterSweeper deadLetters;
     private final Predicate<CallName> hasWorker;
     private final JobEffects out;
 
@@ -101,6 +102,7 @@ public final class JobCore {
         this.workers = new WorkerTracker(index, table, failures, out);
         this.attempts = new AttemptScheduler(index, table, failures, workers::isRunning, hasWorker, out);
         this.adopter = new JobAdopter(index, table, failures, isOpen, out);
+        this.deadLetters = new DeadLetterSweeper(index, table, out);
         this.hasWorker = hasWorker;
         this.out = out;
         this.sweepAt = now.nanos();
@@ -121,6 +123,7 @@ public final class JobCore {
         index.begin(now);
         if (current.members != index.members()) {
             index.members(current.members);
+            deadLetters.membersChanged();
         }
         context = current;
         return table.read(store, BATCH);
@@ -144,6 +147,13 @@ public final class JobCore {
      */
     public void enqueue(Bytes key, NewJob job, long replaced, long wallMillis) {
         JobEntry existing = index.get(key);
+        if (existing != null && existing.state.isDead()) {
+            out.replaced(new DeadEntry(existing));
+        }
+        store(key, job, existing, replaced, wallMillis);
+    }
+
+    private void store(Bytes key, NewJob job, @Nullable JobEntry existing, long replaced, long wallMillis) {
         long serial = JobIds.unique(index.self, ++lastSerial);
         long position = index.nextPosition(key, job.orderKey(), job.delay());
         StoredJob stored = new StoredJob(index.self, serial, position, wallMillis, job);
@@ -190,7 +200,7 @@ public final class JobCore {
         NewJob job = entry.decode().job();
         job = new NewJob(
                 true, 0, job.orderKey(), job.bulk(), job.policy(), job.retention(), job.headers(), job.payload());
-        enqueue(key, job, 0, index.now().wallMillis());
+        store(key, job, entry, 0, index.now().wallMillis());
         return true;
     }
 
@@ -244,6 +254,7 @@ public final class JobCore {
         index.promote(BATCH);
         boolean mayRelease = context.isLeaving && !isReleased(index.self);
         if (!context.isLeaving) {
+            next = Math.min(next, deadLetters.advance(BATCH));
             sweep();
             workers.claim();
             next = Math.min(next, workers.markLongRuns());
@@ -269,13 +280,6 @@ public final class JobCore {
     }
 
     private void sweep() {
-        for (int i = 0; i < BATCH; i++) {
-            JobEntry expired = index.expiredDeadLetter();
-            if (expired == null) {
-                break;
-            }
-            table.remove(expired);
-        }
         if (index.now().nanos() - sweepAt >= 0) {
             sweepAt = index.now().nanos() + SWEEP_NANOS;
             table.sweep();

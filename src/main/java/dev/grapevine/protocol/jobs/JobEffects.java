@@ -3,6 +3,7 @@ package dev.grapevine.protocol.jobs;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.CallCommand;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,12 @@ public interface JobEffects {
 
     /** Reports a job that this member has given up. */
     void gaveUp(DeadEntry letter);
+
+    /** Reports dead letters that this member has deleted at the end of their retention. */
+    void expired(List<DeadEntry> letters);
+
+    /** Reports a dead letter whose place a new job with its id has taken. */
+    void replaced(DeadEntry letter);
 
     /** Reports that this member has begun to adopt the jobs of a member that was lost. */
     void adopting(Origin owner, int jobs);

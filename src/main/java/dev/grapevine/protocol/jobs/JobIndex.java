@@ -246,17 +246,19 @@ final class JobIndex {
         }
     }
 
-    @Nullable JobEntry expiredDeadLetter() {
-        return !deadLetters.isEmpty() && deadLetters.first().time + clockJump() <= now.wallMillis()
-                ? deadLetters.first()
-                : null;
+    /** Returns the dead letter that expires first; there must be one. */
+    JobEntry firstDeadLetter() {
+        return deadLetters.first();
     }
 
-    /** Returns the wall-clock time at which the next job is due or dead letter expires, or {@code Long.MAX_VALUE}. */
+    /** Returns the wall-clock time at which the next dead letter expires, or {@code Long.MAX_VALUE}. */
+    long nextExpiry() {
+        return deadLetters.isEmpty() ? Long.MAX_VALUE : deadLetters.first().time + clockJump();
+    }
+
+    /** Returns the wall-clock time at which the next job is due, or {@code Long.MAX_VALUE}. */
     long nextTime() {
-        return Math.min(
-                timers.isEmpty() ? Long.MAX_VALUE : timers.first().time,
-                deadLetters.isEmpty() ? Long.MAX_VALUE : deadLetters.first().time + clockJump());
+        return timers.isEmpty() ? Long.MAX_VALUE : timers.first().time;
     }
 
     /** Returns how far the wall clock has gained on the monotonic one. One member's jump must not expire dead letters. */

@@ -353,6 +353,7 @@ public final class JobLoop implements CoreHost.Core {
         copies.close(StoppedErrors.create());
         agreements.close(StoppedErrors.create());
         quorums.close(StoppedErrors.create());
+        reporter.stopped();
         termination.tryEmitEmpty();
         gateway.signals.flush();
     }
@@ -424,6 +425,16 @@ public final class JobLoop implements CoreHost.Core {
         @Override
         public void gaveUp(DeadEntry letter) {
             reporter.gaveUp(letter);
+        }
+
+        @Override
+        public void expired(List<DeadEntry> letters) {
+            reporter.expired(letters);
+        }
+
+        @Override
+        public void replaced(DeadEntry letter) {
+            reporter.replaced(letter);
         }
 
         @Override

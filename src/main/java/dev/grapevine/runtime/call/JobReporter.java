@@ -25,12 +25,15 @@ final class JobReporter {
     private final LogThrottle deadLetters = new LogThrottle();
 
     private final LogThrottle postponements = new LogThrottle();
+    private final LogThrottle replacements = new LogThrottle();
+    private final ExpiryLog expiries;
     private boolean hasReportedUnreadable;
 
     JobReporter(CallContext context, Map<String, QueueState<?>> queues, LongSupplier wallMillis) {
         this.context = context;
         this.queues = queues;
         this.wallMillis = wallMillis;
+        this.expiries = new ExpiryLog(context);
     }
 
     boolean isOpen(String queue) {
@@ -56,6 +59,27 @@ final class JobReporter {
                     letter.attempts(),
                     letter.error());
         }
+    }
+
+    void expired(List<DeadEntry> letters) {
+        letters.forEach(letter -> context.observer().deadLetterExpired(letter.queue()));
+        expiries.add(letters);
+    }
+
+    void replaced(DeadEntry letter) {
+        long total = replacements.occurred(context.now());
+        if (total > 0) {
+            log.info(
+                    "{}: a new job has replaced the dead letter {} of queue '{}' (replaced so far: {})",
+                    context.node().get(),
+                    LogSanitizer.sanitize(letter.id()),
+                    LogSanitizer.sanitize(letter.queue()),
+                    total);
+        }
+    }
+
+    void stopped() {
+        expiries.flush();
     }
 
     void postponed(String queue, String id, long millis) {

@@ -86,7 +86,7 @@ public final class NodeViews {
         return stores;
     }
 
-    ConfirmationTracker confirmations() {
+    public ConfirmationTracker confirmations() {
         return confirmations;
     }
 

@@ -4,6 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.internal.BoundedMaps;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.RequestService;
 import java.time.Duration;
@@ -34,7 +35,11 @@ final class ActionArbiter {
 
     /** Returns the text that identifies one run of a member, with which a key begins. */
     static String originOf(Member member) {
-        return member.id() + "@" + member.origin().epoch();
+        return originOf(member.origin());
+    }
+
+    static String originOf(Origin run) {
+        return run.id() + "@" + run.epoch();
     }
 
     Mono<?> serve() {

@@ -6,11 +6,17 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.lease.LeaseHeldException;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.jobs.JobFormat;
 import dev.grapevine.queue.JobInfo;
 import dev.grapevine.queue.QueueAdmin;
 import dev.grapevine.replicated.Replicas;
+import dev.grapevine.spring.support.MajorityGuard;
+import dev.grapevine.spring.support.MajorityGuard.NoMajorityException;
+import dev.grapevine.spring.support.MajorityGuard.UnconfirmedException;
 import java.security.Principal;
 import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
@@ -36,7 +42,8 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * <p>The page polls {@code status}, which {@link StatusReader} builds, and derives the problems in the browser. Any
  * instance can answer any request, so the console works behind a balancer. An error says whether it is worth repeating
- * on another instance, and {@link ActionArbiter} keeps a repeated action from running twice.
+ * on another instance, and {@link ActionArbiter} keeps a repeated action from running twice. A change of jobs
+ * or stores needs a majority, before and after it; see {@link MajorityGuard}.
  *
  * <p>The operations block, so the Actuator runs them off the server's event loop. They write their own JSON, because the
  * application's Jackson settings could rename or omit what the page reads.
@@ -61,6 +68,9 @@ final class ConsoleEndpoint {
             int bytes,
             @Nullable String payload) {}
 
+    /** @param store the store that it changes, or null if it needs no confirmation */
+    private record Change(@Nullable String store, Mono<?> result) {}
+
     /** An action that has not started, and that another instance may accept. */
     private static final class RefusedException extends IllegalStateException {
         private static final long serialVersionUID = 1;
@@ -73,6 +83,7 @@ final class ConsoleEndpoint {
     private final Grapevine node;
     private final StatusReader reader;
     private final ActionArbiter arbiter;
+    private final MajorityGuard majority;
     private final String path;
     private final boolean canAct;
     private final Predicate<SecurityContext> showsValues;
@@ -87,6 +98,7 @@ final class ConsoleEndpoint {
         this.node = node;
         this.reader = reader;
         this.arbiter = arbiter;
+        this.majority = new MajorityGuard(node);
         this.path = path;
         this.canAct = canAct;
         this.showsValues = showsValues;
@@ -120,10 +132,19 @@ final class ConsoleEndpoint {
             @Nullable Integer limit) {
         return json(true, () -> switch (view) {
             case "status" -> reader.read(canAct, Objects.requireNonNullElse(filter, ""), limit);
-            case "locks" -> reader.locks(Objects.requireNonNullElse(filter, ""), offset, limit);
+            case "locks" -> locks(Objects.requireNonNullElse(filter, ""), offset, limit);
             case "jobs" -> Page.of(await(admin(name).jobs(stateOf(state))), offset, limit, job -> row(job, user));
             default -> throw new IllegalArgumentException("The views are status, jobs and locks");
         });
+    }
+
+    private Page<StatusReader.LockRow> locks(String filter, @Nullable Integer offset, @Nullable Integer limit) {
+        if (!node.initialSync().isReady()) {
+            throw new RefusedException("The locks are unknown, because this instance is not ready");
+        } else if (node.trackedQuorum().filter(quorum -> !quorum.isMajority()).isPresent()) {
+            throw new RefusedException("The locks are unknown, because there is no majority");
+        }
+        return reader.locks(filter, offset, limit);
     }
 
     private static JobInfo.State stateOf(@Nullable String name) {
@@ -162,9 +183,13 @@ final class ConsoleEndpoint {
                         + (name == null ? "" : " on '" + name + "'") + (id == null ? "" : ", job " + id));
         LOG.info("{}", entry);
         return json(false, () -> {
-            Mono<?> change = change(action, name, id);
+            Change change = change(action, name, id);
             if (!node.initialSync().isReady()) {
                 throw new RefusedException("This instance is not ready");
+            }
+            String store = change.store;
+            if (store != null) { // before the claim, so that another instance can still accept the key
+                majority.check(store).toFuture().join();
             }
             if (key != null
                     && !await(arbiter.claim(key)
@@ -172,26 +197,49 @@ final class ConsoleEndpoint {
                                     "This instance cannot reach the member that prevents a second run")))) {
                 return Map.of("repeated", true);
             }
-            Object result = await(change);
-            return Map.of("changed", result instanceof Boolean found ? (Object) (found ? 1 : 0) : result);
+            Object result = store == null ? await(change.result) : await(majority.confirm(store, change.result));
+            Map<String, Object> answer = new LinkedHashMap<>();
+            answer.put("changed", result instanceof Boolean found ? (Object) (found ? 1 : 0) : result);
+            List<String> unreached = action.equals("cancel-job") ? unreached() : List.of();
+            if (!unreached.isEmpty()) {
+                answer.put("unreached", unreached);
+            }
+            return answer;
         });
     }
 
-    private Mono<?> change(String action, @Nullable String name, @Nullable String id) {
+    /** Returns the members that may still run a cancelled job: a minority continues with the jobs that it has. */
+    private List<String> unreached() {
+        return Stream.concat(await(majority.stragglers(JobFormat.STORE)).stream(), reader.lostMembers().stream())
+                .map(Member::name)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    private Change change(String action, @Nullable String name, @Nullable String id) {
         return switch (action) {
-            case "retry-job" -> admin(name).retry(required(id, "id"));
-            case "run-job" -> admin(name).runNow(required(id, "id"));
-            case "drop-job" -> admin(name).drop(required(id, "id"));
-            case "cancel-job" -> admin(name).cancel(required(id, "id"));
-            case "retry-dead-jobs" -> admin(name).retryAll();
-            case "drop-dead-jobs" -> admin(name).dropAll();
+            case "retry-job" -> ofJobs(admin(name).retry(required(id, "id")));
+            case "run-job" -> ofJobs(admin(name).runNow(required(id, "id")));
+            case "drop-job" -> ofJobs(admin(name).drop(required(id, "id")));
+            case "cancel-job" -> ofJobs(admin(name).cancel(required(id, "id")));
+            case "retry-dead-jobs" -> ofJobs(admin(name).retryAll());
+            case "drop-dead-jobs" -> ofJobs(admin(name).dropAll());
             // The task runs under its own rule. Opening a majority would make the cluster track voters.
             case "run-task" ->
-                node.leases(Replicas.all()).runNow(required(name, "name")).hasElements();
-            case "drop-store" -> node.dropStore(required(name, "name"));
-            case "retire-members" -> node.retireAbsentMembers();
+                new Change(
+                        null,
+                        node.leases(Replicas.all())
+                                .runNow(required(name, "name"))
+                                .hasElements());
+            case "drop-store" -> new Change(name, node.dropStore(required(name, "name")));
+            case "retire-members" -> new Change(null, node.retireAbsentMembers());
             default -> throw new IllegalArgumentException("There is no such action");
         };
+    }
+
+    private static Change ofJobs(Mono<?> result) {
+        return new Change(JobFormat.STORE, result);
     }
 
     private QueueAdmin admin(@Nullable String queue) {
@@ -219,15 +267,15 @@ final class ConsoleEndpoint {
             LOG.debug("Refused a request to the console", error);
             int status =
                     error instanceof IllegalArgumentException ? 400 : error instanceof LeaseHeldException ? 409 : 503;
-            return respond(
-                    status,
-                    JSON,
-                    JsonMapper.shared()
-                            .writeValueAsBytes(Map.of(
-                                    "error",
-                                    String.valueOf(error.getMessage()),
-                                    "retryable",
-                                    status == 503 && (isRead || error instanceof RefusedException))));
+            boolean isRefusal = error instanceof RefusedException || error instanceof NoMajorityException;
+            Map<String, Object> answer = Map.of(
+                    "error",
+                    String.valueOf(error.getMessage()),
+                    "retryable",
+                    status == 503 && (isRead || isRefusal),
+                    "unconfirmed",
+                    error instanceof UnconfirmedException);
+            return respond(status, JSON, JsonMapper.shared().writeValueAsBytes(answer));
         }
     }
 

@@ -23,8 +23,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers what the node reports only to observers: recent losses, failed members, agreements of replicas and the state
- * budget.
+ * Remembers what the node reports only to observers: recent losses, failed members, an unclean shutdown before this
+ * run, agreements of replicas and the state budget.
  *
  * <p>The node writes on its own threads, and the console reads on request threads, both under this object's monitor.
  * Incidents and failures are shown for ten minutes, and each table evicts its oldest entry at its limit. A failure belongs
@@ -54,12 +54,16 @@ final class IncidentRecorder implements GrapevineObserver {
 
     record Failure(Member member, MemberStatus status, Instant since) {}
 
+    /** @param origin the run that ended, as in {@link ActionArbiter#originOf} */
+    record UncleanShutdown(String origin, Instant restarted) {}
+
     record Budget(long bytes, long limit) {}
 
     private final InstantSource clock;
     private final Map<List<String>, Incident> incidents = new LinkedHashMap<>();
     private final Map<Origin, Failure> failures = new LinkedHashMap<>();
     private final Map<List<Object>, Instant> equalSince = new LinkedHashMap<>(16, 0.75f, true);
+    private volatile @Nullable UncleanShutdown uncleanShutdown;
     volatile @Nullable Budget budget;
     volatile @Nullable Instant joined;
 
@@ -93,6 +97,16 @@ final class IncidentRecorder implements GrapevineObserver {
     @Override
     public void joinChanged(JoinState state) {
         joined = Objects.requireNonNullElseGet(joined, clock::instant);
+    }
+
+    @Override
+    public void uncleanShutdownDetected(Origin previous) {
+        uncleanShutdown = new UncleanShutdown(ActionArbiter.originOf(previous), clock.instant());
+    }
+
+    @Override
+    public void deadLetterExpired(String queue) {
+        record("expired", queue, 1);
     }
 
     @Override
@@ -135,6 +149,11 @@ final class IncidentRecorder implements GrapevineObserver {
 
     private boolean isRecent(Instant time) {
         return time.plus(RETENTION).isAfter(clock.instant());
+    }
+
+    @Nullable UncleanShutdown uncleanShutdown() {
+        UncleanShutdown found = uncleanShutdown;
+        return found != null && isRecent(found.restarted) ? found : null;
     }
 
     synchronized List<Incident> incidents() {

@@ -54,6 +54,7 @@ final class InstanceReporter {
             IncidentRecorder.@Nullable Budget budget,
             List<IncidentRecorder.Incident> incidents,
             List<Crash> crashes,
+            IncidentRecorder.@Nullable UncleanShutdown uncleanShutdown,
             List<Task> tasks) {}
 
     record Task(String name, @Nullable Run last, @Nullable Instant next) {}
@@ -133,6 +134,7 @@ final class InstanceReporter {
                             recorder.budget,
                             recorder.incidents(),
                             crashes(),
+                            recorder.uncleanShutdown(),
                             failingFirst));
         });
     }

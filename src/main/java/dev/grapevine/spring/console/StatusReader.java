@@ -136,7 +136,7 @@ final class StatusReader {
                 node.self().id().toString(),
                 now,
                 canAct,
-                node.trackedQuorum().orElse(null),
+                quorum(canAct),
                 node.members().size(),
                 members,
                 Page.of(
@@ -153,6 +153,16 @@ final class StatusReader {
                 locks(filter, 0, limit),
                 Page.of(lagging, 0, MAX_PROBLEMS, this::agreement),
                 Page.of(troubled, 0, MAX_PROBLEMS, queue -> queue));
+    }
+
+    /** Looking at a healthy cluster does not make it track its voters. Once a member fails, the buttons depend on them. */
+    private @Nullable Quorum quorum(boolean canAct) {
+        if (canAct
+                && (node.currentHealth().isolated()
+                        || !reporter.recorder.failures().isEmpty())) {
+            node.currentQuorum();
+        }
+        return node.trackedQuorum().orElse(null);
     }
 
     Page<LockRow> locks(String filter, @Nullable Integer offset, @Nullable Integer limit) {
@@ -192,20 +202,32 @@ final class StatusReader {
                 .toFuture()
                 .join();
         Map<Origin, Failure> failures = new HashMap<>();
-        for (Failure failure : reporter.recorder.failures()) {
-            Member failed = failure.member();
-            failures.put(failed.origin(), failure);
-            if (failure.status() == MemberStatus.DEAD
-                    && present.stream().noneMatch(member -> succeeds(member, failed))) {
-                shown.removeIf(earlier -> succeeds(failed, earlier));
-                shown.add(failed);
-            }
-        }
+        List<Failure> recent = reporter.recorder.failures();
+        recent.forEach(failure -> failures.put(failure.member().origin(), failure));
+        shown.addAll(lost(recent, present));
         return shown.stream()
                 .sorted(comparing(Member::name).thenComparing(Member::origin))
                 .map(member ->
                         row(member, failures.get(member.origin()), links.get(member.id()), reports.get(member.id())))
                 .toList();
+    }
+
+    /** Returns the members that were recently declared dead, and have no successor. They may only be cut off. */
+    List<Member> lostMembers() {
+        return lost(reporter.recorder.failures(), node.members());
+    }
+
+    private static List<Member> lost(List<Failure> failures, List<Member> present) {
+        List<Member> lost = new ArrayList<>();
+        for (Failure failure : failures) {
+            Member failed = failure.member();
+            if (failure.status() == MemberStatus.DEAD
+                    && present.stream().noneMatch(member -> succeeds(member, failed))) {
+                lost.removeIf(earlier -> succeeds(failed, earlier));
+                lost.add(failed);
+            }
+        }
+        return lost;
     }
 
     private static boolean succeeds(Member member, Member failed) {

@@ -320,6 +320,11 @@ public final class RestartableGrapevine implements Grapevine {
     }
 
     @Override
+    public Mono<Void> awaitConverged(String store, Replicas replicas, Duration timeout) {
+        return Mono.defer(() -> node.awaitConverged(store, replicas, timeout));
+    }
+
+    @Override
     public <V> ReplicatedMap<String, V> map(String name, Codec<V> values) {
         return new RestartableMap<>(open(now -> now.map(name, values)));
     }

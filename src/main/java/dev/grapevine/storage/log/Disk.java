@@ -115,6 +115,16 @@ public interface Disk {
     }
 
     /**
+     * Returns whether the record of {@link #readIdentity()} was written as final.
+     *
+     * @return false only if there is a record, and its node has not finished writing
+     * @throws IOException if it cannot be read
+     */
+    default boolean isIdentityFinal() throws IOException {
+        return true;
+    }
+
+    /**
      * Durably replaces the record of {@link #readIdentity()}, or discards it if there is no space. Does nothing by default.
      *
      * @param record at most 256 bytes

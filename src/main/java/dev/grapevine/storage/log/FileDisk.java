@@ -149,7 +149,12 @@ public final class FileDisk implements Disk {
 
     @Override
     public byte[] readIdentity() {
-        return identity.read();
+        return identity.read().record();
+    }
+
+    @Override
+    public boolean isIdentityFinal() {
+        return identity.read().isFinal();
     }
 
     @Override

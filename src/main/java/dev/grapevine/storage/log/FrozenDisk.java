@@ -32,7 +32,7 @@ final class FrozenDisk implements Disk {
     /** Opens the files. */
     @Override
     public void lock() throws IOException {
-        identity = new IdentityFiles(directory).read(); // first, because a running node advances it
+        identity = new IdentityFiles(directory).read().record(); // first, because a running node advances it
         for (int attempt = 1; ; attempt++) {
             try {
                 openAll();

@@ -74,6 +74,11 @@ final class IdentityFiles {
 
     private record Output(FileChannel channel, Anchor anchor) {}
 
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record Found(byte[] record, boolean isFinal) {
+        static final Found NONE = new Found(new byte[0], true);
+    }
+
     private final Path directory;
     private @Nullable Output output;
 
@@ -82,19 +87,21 @@ final class IdentityFiles {
     }
 
     /** Uses no other library, because the offline command calls it. */
-    byte[] read() {
+    Found read() {
         try {
             Path file = directory.resolve(RECORD);
             ByteBuffer in = ByteBuffer.wrap(Files.size(file) == FILE_BYTES ? Files.readAllBytes(file) : new byte[0]);
-            if (in.hasRemaining()
-                    && in.getInt() == checksum(in.array())
-                    && Anchor.read(in).isOriginalOf(Anchor.of(directory.resolve(ANCHOR)), in.get() == 1)) {
-                int length = in.getShort();
-                return Arrays.copyOfRange(in.array(), in.position(), in.position() + length);
+            if (in.hasRemaining() && in.getInt() == checksum(in.array())) {
+                Anchor recorded = Anchor.read(in);
+                boolean isFinal = in.get() == 1;
+                if (recorded.isOriginalOf(Anchor.of(directory.resolve(ANCHOR)), isFinal)) {
+                    int length = in.getShort();
+                    return new Found(Arrays.copyOfRange(in.array(), in.position(), in.position() + length), isFinal);
+                }
             }
-            return new byte[0];
+            return Found.NONE;
         } catch (IOException | UnsupportedOperationException absentOrNotUnix) {
-            return new byte[0];
+            return Found.NONE;
         }
     }
 

@@ -44,8 +44,15 @@ public final class StateDirectory {
 
     private static final int MAX_EPOCH_JUMP = 1 << 20;
 
-    /** An open directory, and the stores that it held. */
-    public record Opened(StateDirectory directory, List<StoredState> stores) {}
+    /**
+     * An open directory, and the stores that it held.
+     *
+     * @param uncleanRun the previous run if it did not finish writing
+     */
+    public record Opened(
+            StateDirectory directory,
+            List<StoredState> stores,
+            @Nullable Origin uncleanRun) {}
 
     private final DiskAccess disk;
     private final String location;
@@ -118,7 +125,11 @@ public final class StateDirectory {
             RandomGenerator ids = new SplittableRandom(random.nextLong() ^ self.epoch() ^ Long.reverse(now));
             RunRecord record = new RunRecord(
                     RunRecord.identify(previous, content, ids), self, policy == SyncPolicy.ALWAYS, content.synced());
-            Opened opened = new Opened(new StateDirectory(access, cluster, record, random, content), content.stores());
+            Origin unclean = previous == null || access.get("identify", DiskAccess.DIRECTORY, disk::isIdentityFinal)
+                    ? null
+                    : previous.run();
+            Opened opened =
+                    new Opened(new StateDirectory(access, cluster, record, random, content), content.stores(), unclean);
             isOpen = true;
             return opened;
         } finally {

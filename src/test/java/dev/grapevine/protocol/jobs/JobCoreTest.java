@@ -270,6 +270,12 @@ class JobCoreTest {
         public void gaveUp(DeadEntry letter) {}
 
         @Override
+        public void expired(List<DeadEntry> letters) {}
+
+        @Override
+        public void replaced(DeadEntry letter) {}
+
+        @Override
         public void adopting(Origin owner, int jobs) {}
     }
 }

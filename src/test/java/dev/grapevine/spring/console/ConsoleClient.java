@@ -75,6 +75,12 @@ final class ConsoleClient implements AutoCloseable {
         return response.statusCode() + " " + response.body();
     }
 
+    /** Returns the status and the body. */
+    String delete(String suffix) {
+        HttpResponse<String> response = send(request(suffix).DELETE().build());
+        return response.statusCode() + " " + response.body();
+    }
+
     private HttpRequest.Builder request(String suffix, String... headers) {
         HttpRequest.Builder request =
                 HttpRequest.newBuilder(URI.create(origin() + path + suffix)).timeout(Await.PATIENCE.multipliedBy(4));

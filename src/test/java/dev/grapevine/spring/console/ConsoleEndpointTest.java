@@ -234,6 +234,32 @@ class ConsoleEndpointTest {
     }
 
     @Test
+    void withoutAMajorityChangesAreRefusedAndTheLocksAreUnknown() {
+        try (ConsoleClient console = run(
+                UNRESTRICTED,
+                "grapevine.expected-members=2",
+                "grapevine.maps.ready-grace-period=0s",
+                "management.endpoint.grapevinestores.access=unrestricted")) {
+            WorkQueue<String> queue = enqueue(console);
+            console.node.map("mails", Codecs.utf8()).put("key", "value").block(Await.PATIENCE);
+
+            for (String action :
+                    "cancel-job run-job retry-job drop-job retry-dead-jobs drop-dead-jobs drop-store".split(" ", -1)) {
+                assertThat(console.post(action, JOB))
+                        .startsWith("503")
+                        .contains("Nothing was changed, because there is no majority", "\"retryable\":true");
+            }
+            assertThat(console.get("/locks").body()).contains("The locks are unknown");
+            assertThat(console.post("retire-members", "{}")).startsWith("200");
+            console.path = "/actuator/grapevinestores";
+            assertThat(console.delete("?name=mails")).startsWith("503").contains("there is no majority");
+
+            assertThat(queue.stats().delayed()).isOne();
+            assertThat(console.node.map("mails", Codecs.utf8()).get("key")).isEqualTo("value");
+        }
+    }
+
+    @Test
     void aJobIsOverdueAfterFifteenMinutesOfWaitingButNotOfRunning() {
         try (ConsoleClient console = run(READ_ONLY, "grapevine.drain-timeout=0s")) {
             WorkQueue<String> queue = console.node.queue("reports", Codecs.utf8());

@@ -40,6 +40,18 @@ class IncidentRecorderTest {
     }
 
     @Test
+    void anUncleanShutdownAndExpiredDeadLettersAreListedForTenMinutes() {
+        recorder.uncleanShutdownDetected(PEER.origin());
+        recorder.deadLetterExpired("mails");
+        assertThat(recorder.uncleanShutdown())
+                .isEqualTo(new IncidentRecorder.UncleanShutdown(ActionArbiter.originOf(PEER), now));
+        assertThat(recorder.incidents()).containsExactly(new Incident("expired", "mails", 1, now));
+
+        now = now.plusSeconds(600);
+        assertThat(recorder.uncleanShutdown()).isNull();
+    }
+
+    @Test
     void routineEventsAreNoIncidents() {
         recorder.rejected(RejectReason.DUPLICATE_LINK, "");
         recorder.requestEnded("prices", CallOutcome.SUCCESS, 1);

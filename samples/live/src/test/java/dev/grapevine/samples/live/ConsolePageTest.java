@@ -242,14 +242,36 @@ class ConsolePageTest {
         awaitText("problems", "No other member is visible from live-3");
         assertThat(text("source")).doesNotContain("live-3");
         shoot("console-isolated", "dark", 1180);
+    }
 
+    @Test
+    @Order(10)
+    void theIsolatedInstanceRefusesChangesAndTheOthersNameItWhenTheyDeleteAJob() throws Exception {
+        String delayedJobs = "actuator/grapevineconsole#queue=mails&state=delayed";
+        browser.get(cluster.instance(2).url() + delayedJobs);
+        awaitText("jobs", "Unavailable: this instance has no majority");
+
+        press("Delete: reminder-5");
+        assertThat(browser.findElement(By.id("confirm")).isDisplayed()).isFalse();
+        assertThat(button("Drop: prices").findElement(By.xpath("..")).getText()).contains("no majority");
+        assertThat(text("locks")).startsWith("Unknown");
+        assertThat(text("tasks")).startsWith("Unknown");
+        shoot("console-minority", "light", 1180);
+        shoot("console-minority-phone", "dark", 390);
+
+        browser.get(cluster.instance(0).url() + delayedJobs);
+        press("Delete: reminder-5");
+        confirm();
+        awaitText("result", "may still run on live-3");
+
+        browser.get(proxy.url() + "/actuator/grapevineconsole");
         send(2, "PUT", "api/link", "{\"cut\":false}");
         awaitText("members", "3 answering");
         awaitNoText("problems", "do not form one cluster");
     }
 
     @Test
-    @Order(10)
+    @Order(11)
     void crashesStayListedAfterTheRestartsOnEveryInstance() throws Exception {
         for (int crash = 0; crash < 2; crash++) {
             cluster.kill(1);
@@ -276,7 +298,7 @@ class ConsolePageTest {
     }
 
     @Test
-    @Order(11)
+    @Order(12)
     void crashesOfAFixedIdAreListedTogetherWhateverItsAddress() throws Exception {
         for (int crash = 0; crash < 2; crash++) {
             cluster.kill(2);
@@ -286,11 +308,35 @@ class ConsolePageTest {
         }
 
         awaitText("problems", "live-3 crashed 2 times");
-        assertThat(text("problems")).containsOnlyOnce("live-3 crashed").doesNotContain("declared dead");
+        assertThat(text("problems")).containsOnlyOnce("live-3 crashed").doesNotContain("declared dead", "unclean");
     }
 
     @Test
-    @Order(12)
+    @Order(13)
+    void aCrashOfAllInstancesIsListedButTheirGracefulStopIsNot() throws Exception {
+        IntStream.range(0, Cluster.SIZE).forEach(i -> cluster.instance(i).kill());
+        startAll();
+        awaitText("problems", "live-1, live-2, and live-3 restarted");
+        assertThat(text("problems")).contains("after a crash");
+        shoot("console-all-crashed", "light", 1180);
+
+        IntStream.range(0, Cluster.SIZE).forEach(i -> cluster.instance(i).stop());
+        startAll();
+
+        awaitText("members", "3 answering");
+        awaitText("problems", "All is well");
+    }
+
+    private static void startAll() {
+        IntStream.range(0, Cluster.SIZE)
+                .forEach(i -> cluster.instance(i).ended().join());
+        IntStream.range(0, Cluster.SIZE).forEach(cluster::start);
+        await("all instances", () -> IntStream.range(0, Cluster.SIZE).allMatch(cluster::answers));
+        browser.navigate().refresh();
+    }
+
+    @Test
+    @Order(14)
     void killedInstancesCostTheMajorityUntilTheyAreRetiredAndThenTheDataIsStale() throws Exception {
         cluster.kill(1);
         cluster.kill(2);
@@ -311,7 +357,7 @@ class ConsolePageTest {
     }
 
     @Test
-    @Order(13)
+    @Order(15)
     void aNewInstanceBesideASilentSeedNamesItAndFoundsAVoterSetOnRequest(@TempDir Path data) throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             LiveInstance.Ports ports = cluster.instance(0).ports();
