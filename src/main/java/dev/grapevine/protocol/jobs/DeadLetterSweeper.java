@@ -4,7 +4,6 @@ import dev.grapevine.membership.Origin;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class DeadLetterSweeper {
 
+    private static final long MILLISECOND = 1_000_000;
     private static final long DELAY_MILLIS_PER_RANK = 10_000;
     private static final Comparator<Origin> OLDEST_FIRST =
             Comparator.comparingLong(Origin::epoch).thenComparing(Comparator.naturalOrder());
@@ -46,7 +46,7 @@ final class DeadLetterSweeper {
     long advance(int limit) {
         long now = index.now().nanos();
         startedAt = startedAt == null ? now : startedAt;
-        long elapsedMillis = TimeUnit.NANOSECONDS.toMillis(now - startedAt);
+        long elapsedMillis = (now - startedAt) / MILLISECOND;
         if (untilNext(elapsedMillis) == 0) {
             List<DeadEntry> expired = new ArrayList<>();
             while (expired.size() < limit && untilNext(elapsedMillis) == 0) {
@@ -65,6 +65,6 @@ final class DeadLetterSweeper {
             return Long.MAX_VALUE;
         }
         long overdueMillis = Math.min(index.now().wallMillis() - expiry, elapsedMillis);
-        return TimeUnit.MILLISECONDS.toNanos(Math.max(0, delayMillis - overdueMillis));
+        return Math.min(Math.max(0, delayMillis - overdueMillis), Long.MAX_VALUE / MILLISECOND) * MILLISECOND;
     }
 }

@@ -105,6 +105,7 @@ public final class NodeStorage implements WriteBarrier {
                 .sum();
         log.loaded(entries, outcome.nanos(), sync);
         observer.storageLoaded(entries, outcome.nanos());
+        Optional.ofNullable(opened.uncleanRun()).ifPresent(observer::uncleanShutdownDetected);
         return Mono.empty();
     }
 

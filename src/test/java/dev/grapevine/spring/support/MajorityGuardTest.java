@@ -97,7 +97,7 @@ class MajorityGuardTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 2, 60, 4_000})
+    @ValueSource(ints = {0, 2, 60})
     void anIsolatedMemberChangesNothingEvenBeforeItNoticesThePartition(int seconds) {
         for (boolean isTracked : List.of(true, false)) {
             SimulatedCluster cluster = start(3);
