@@ -20,6 +20,8 @@ public final class HeapWeights {
     /** The smallest region of the G1 collector. */
     private static final int REGION_BYTES = 1 << 20;
 
+    private static final int PADDING_SAMPLES = 16;
+
     private HeapWeights() {}
 
     /** Returns the weight of a key with all its concurrent values. */
@@ -39,9 +41,24 @@ public final class HeapWeights {
         return SLOT_BYTES + array(keyLength) + SIBLING_BYTES + array(valueLength);
     }
 
+    /** Estimates the part of the entries' weight that is the remainder of regions, from a sample by weight. */
+    public static long padding(SortedTree<Siblings> entries) {
+        long share = entries.weight() / PADDING_SAMPLES;
+        long padding = 0;
+        for (int i = 0; i < PADDING_SAMPLES && entries.weight() >= REGION_BYTES; i++) {
+            int length = entries.atWeight(i * share + share / 2).winner().valueLength();
+            padding += (long) (share * (1 - (double) aligned(length) / array(length)));
+        }
+        return padding;
+    }
+
+    private static long aligned(int length) {
+        return (ARRAY_HEADER_BYTES + length + 7L) & ~7L;
+    }
+
     /** G1 does not split an array between regions, so a large one also takes the remainder that no other fits in. */
     private static long array(int length) {
-        long bytes = (ARRAY_HEADER_BYTES + length + 7L) & ~7L;
+        long bytes = aligned(length);
         if (bytes <= REGION_BYTES / 64) {
             return bytes;
         }

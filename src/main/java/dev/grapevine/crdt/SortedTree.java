@@ -184,6 +184,22 @@ public final class SortedTree<V> {
         return Map.entry(Bytes.wrap(node.key(left)), node.value(left));
     }
 
+    /** Returns the value at which the weights, summed in key order, pass an offset below {@link #weight()}. */
+    V atWeight(long offset) {
+        long left = Objects.checkIndex(offset, weight());
+        TreeNode<V> node = root;
+        while (true) {
+            int index = 0;
+            while (left >= node.weight(index, measure)) {
+                left -= node.weight(index++, measure);
+            }
+            if (node.isLeaf()) {
+                return node.value(index);
+            }
+            node = node.child(index);
+        }
+    }
+
     /**
      * Returns the range hash of the entries from index {@code from}, inclusive, to {@code to}, exclusive: the sum of
      * their hashes modulo 2<sup>64</sup>, or 0 if there are none.

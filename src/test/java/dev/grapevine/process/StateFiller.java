@@ -76,7 +76,7 @@ final class StateFiller {
         Runtime.getRuntime().halt(0);
     }
 
-    private static Grapevine start(Shape shape, AtomicLong estimate, List<String> seeds) {
+    static Grapevine start(Shape shape, AtomicLong estimate, List<String> seeds) {
         Environment system = SystemEnvironment.create("filler");
         GrapevineBuilder builder = Grapevine.builder("filler")
                 .bind("127.0.0.1:0")
@@ -106,13 +106,13 @@ final class StateFiller {
     }
 
     /** Handles the refusal per write, because {@code flatMap} combines concurrent errors into a composite one. */
-    private static void writeUntil(Class<? extends Throwable> refusal, Function<Integer, Mono<?>> writer) {
+    static void writeUntil(Class<? extends Throwable> refusal, Function<Integer, Mono<?>> writer) {
         Flux.range(0, Integer.MAX_VALUE)
                 .flatMap(i -> writer.apply(i).then(Mono.<Boolean>empty()).onErrorReturn(refusal, true), 256)
                 .blockFirst();
     }
 
-    private static Function<Integer, Mono<?>> writer(Shape shape, Grapevine node) {
+    static Function<Integer, Mono<?>> writer(Shape shape, Grapevine node) {
         return switch (shape) {
             case TINY_ENTRIES, TINY_ENTRIES_BESIDE_APPLICATION_DATA, TWO_MEMBERS -> entries(node, 1);
             case VALUES_OF_10_KB -> entries(node, 10_000);
@@ -145,7 +145,7 @@ final class StateFiller {
     }
 
     /** Brings the state to its largest: with full lookup caches, or with all entries hidden. */
-    private static void settle(Shape shape, List<Grapevine> nodes) {
+    static void settle(Shape shape, List<Grapevine> nodes) {
         if (shape == Shape.EXPIRED_ENTRIES) {
             CLOCK_AHEAD.set(2 * HOUR.toMillis());
             Await.until(
@@ -161,7 +161,7 @@ final class StateFiller {
         }
     }
 
-    private static long usedHeap() {
+    static long usedHeap() {
         ManagementFactory.getMemoryMXBean().gc();
         return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
     }

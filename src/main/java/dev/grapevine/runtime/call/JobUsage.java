@@ -66,7 +66,7 @@ final class JobUsage {
 
     /** Returns whether a job stays within all limits. A share above 1 also exceeds the state budget, by a quarter as much. */
     boolean fits(String queue, long size, long capacity, double share) {
-        long excess = (long) (Math.max(0, share - 1) * budget.limit() / 4);
+        long excess = (long) (Math.max(0, share - 1) * budget.configured() / 4);
         return budget.fits(size - excess)
                 && jobs.fits(queue, size, (long) (limit(capacity) * share))
                 && total.get() + size <= maxBytes * share;

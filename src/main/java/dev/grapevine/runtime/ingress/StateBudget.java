@@ -9,7 +9,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The heap budget of all stores and enqueued jobs. Every member holds all of them, so without a budget all members would
- * run out of memory together. Thread-safe, except for the methods that log.
+ * run out of memory together. The budget is the configured size, or less if the heap {@linkplain HeapLimit fills first}.
+ * Thread-safe, except for the methods that run on the event loop.
  */
 public final class StateBudget {
 
@@ -21,9 +22,11 @@ public final class StateBudget {
     private static final double RECOVERY_SHARE = 0.7;
 
     private static final String SETTING = "stateBudget, grapevine.state.budget";
+    private static final String HEAP_SETTING = "what the heap can hold beside the application, -Xmx";
     private static final String REMEDY = "Remove entries, drop a store, or raise the heap or the budget of all members";
 
-    private final long limit;
+    private final long configured;
+    private final HeapLimit heap;
     private final LongSupplier stored;
     private final LongSupplier queued;
     private final GrapevineObserver observer;
@@ -32,6 +35,12 @@ public final class StateBudget {
     private boolean isHighLogged;
     private boolean isFullLogged;
     private long reported = -1;
+    private long reportedLimit;
+
+    /** Creates a budget that disregards the heap. */
+    public StateBudget(long configured, LongSupplier stored, LongSupplier queued, GrapevineObserver observer) {
+        this(configured, HeapLimit.none(), stored, queued, observer);
+    }
 
     /**
      * Creates a budget.
@@ -39,15 +48,21 @@ public final class StateBudget {
      * @param stored supplies the heap of the stores
      * @param queued supplies the heap of the writes that were accepted, but are not applied yet
      */
-    public StateBudget(long limit, LongSupplier stored, LongSupplier queued, GrapevineObserver observer) {
-        this.limit = limit;
+    public StateBudget(
+            long configured, HeapLimit heap, LongSupplier stored, LongSupplier queued, GrapevineObserver observer) {
+        this.configured = configured;
+        this.heap = heap;
         this.stored = stored;
         this.queued = queued;
         this.observer = observer;
     }
 
-    public long limit() {
-        return limit;
+    public long configured() {
+        return configured;
+    }
+
+    private long limit() {
+        return Math.min(configured, heap.limit());
     }
 
     private long used() {
@@ -59,17 +74,43 @@ public final class StateBudget {
         jobs.addAndGet(bytes);
     }
 
-    /** Returns whether the state may grow by this many bytes. */
-    public boolean fits(long growth) {
+    private long accepted() {
         // In this order, a write that is applied in between is counted twice rather than not at all.
-        return queued.getAsLong() + used() + growth <= limit;
+        return queued.getAsLong() + used();
+    }
+
+    /** Returns whether the state may grow by this many bytes. Near the end of the heap, it may block for a collection. */
+    public boolean fits(long growth) {
+        long size = accepted() + growth;
+        return size <= configured && (heap.isGranted(size) || heap.request(size, growth));
+    }
+
+    /** Returns whether {@link #fits} is true without a look at the heap. */
+    public boolean surelyFits(long growth) {
+        long size = accepted() + growth;
+        return size <= configured && heap.isGranted(size);
     }
 
     /** Records that a write is refused, and returns the reason. */
     public String refuse() {
         hasRefused = true;
-        return "the replicated state takes " + (queued.getAsLong() + used()) + " of its " + limit + " bytes (" + SETTING
-                + "). " + REMEDY;
+        long size = accepted();
+        String reason = heap.isFull() && size < configured
+                ? " bytes, and the heap is full (-Xmx). "
+                : " of its " + configured + " bytes (" + SETTING + "). ";
+        return "the replicated state takes " + size + reason + REMEDY;
+    }
+
+    /**
+     * Reads the heap if the state has changed much, or if the time has come. Runs on the event loop.
+     *
+     * @param reserve supplies the heap that the stores need although it does not count as used
+     */
+    public void sampleHeap(boolean isTime, LongSupplier reserve) {
+        long size = accepted();
+        if (isTime || heap.isSampleDue(size)) {
+            heap.sample(size, reserve);
+        }
     }
 
     /**
@@ -79,6 +120,7 @@ public final class StateBudget {
      */
     public void warnIfHigh(long staged, Supplier<String> node, Supplier<String> largest) {
         long used = used() + staged;
+        long limit = limit();
         if (used >= limit * WARNING_SHARE && !isHighLogged) {
             isHighLogged = true;
             log.warn(
@@ -87,7 +129,7 @@ public final class StateBudget {
                     node.get(),
                     used,
                     limit,
-                    SETTING,
+                    limit < configured ? HEAP_SETTING : SETTING,
                     REMEDY,
                     largest.get());
         }
@@ -96,16 +138,19 @@ public final class StateBudget {
     /** Notifies the observer of a change, and logs refusals and the recovery. Runs on the event loop. */
     public void report(long staged, Supplier<String> node) {
         long used = used();
-        boolean hasShrunk = used < reported; // a received state counts nowhere while it is merged
-        if (used != reported) {
+        long limit = limit();
+        // A low share alone is no recovery: a received state counts nowhere while it is merged.
+        boolean hasEased = used < reported || limit > reportedLimit;
+        if (used != reported || limit != reportedLimit) {
             reported = used;
+            reportedLimit = limit;
             observer.stateSizeChanged(used, limit);
         }
         if (hasRefused && !isFullLogged) {
             isFullLogged = true;
             log.warn("{}: refusing writes that grow the state: {}", node.get(), refuse());
         }
-        if (hasShrunk && used + staged < limit * RECOVERY_SHARE && isHighLogged) {
+        if (hasEased && used + staged < limit * RECOVERY_SHARE && isHighLogged) {
             isHighLogged = false;
             isFullLogged = false;
             hasRefused = false;

@@ -1,5 +1,7 @@
 package dev.grapevine.runtime.node;
 
+import dev.grapevine.runtime.ingress.HeapLimit;
+import dev.grapevine.runtime.support.JvmHeap;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.SimulatedScheduler;
@@ -78,7 +80,7 @@ public record NodeComponents(
         Backlog backlog = new Backlog(config.backlogBytes(), commands, environment.nanos(), observer);
         NodeStorage storage = new NodeStorage(config.disk(), config.sync(), config.cluster(), environment, observer);
         Ingress ingress = new Ingress(MAX_CALLS, MAX_CALL_BYTES, commands, config.settings(), environment, storage);
-        StateBudget budget = budget(config, views.stores().catalog(), ingress, observer);
+        StateBudget budget = budget(config, isSimulated, views.stores().catalog(), ingress, observer);
         StartReminder reminder =
                 new StartReminder(config.cluster(), () -> SystemEnvironment.timer("grapevine-" + config.cluster()));
         if (isSimulated) {
@@ -118,9 +120,17 @@ public record NodeComponents(
 
     /** The operation log counts as full, so that a removal, which adds to it, always makes room. */
     private static StateBudget budget(
-            NodeConfig config, StoreCatalog catalog, Ingress ingress, GrapevineObserver observer) {
+            NodeConfig config, boolean isSimulated, StoreCatalog catalog, Ingress ingress, GrapevineObserver observer) {
         long logBytes = config.settings().antiEntropy().logBytes();
-        return new StateBudget(config.stateBudget(), () -> logBytes + catalog.bytes(), ingress::queuedBytes, observer);
+        HeapLimit heap = isSimulated
+                ? HeapLimit.none()
+                : new HeapLimit(
+                        JvmHeap.max(),
+                        logBytes + JvmHeap.max() / 8,
+                        JvmHeap::used,
+                        JvmHeap::collect,
+                        config.environment().nanos());
+        return new StateBudget(config.stateBudget(), heap, () -> logBytes + catalog.bytes(), ingress::queuedBytes, observer);
     }
 
     /** Handlers get threads of their own, so that blocking ones do not starve the subscribers of topics. */

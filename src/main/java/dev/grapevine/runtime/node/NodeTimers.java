@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.node;
 
+import java.util.function.LongSupplier;
 import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.protocol.NodeCore;
 import dev.grapevine.protocol.step.Input;
@@ -27,6 +28,7 @@ final class NodeTimers {
     private final PeerLinks links;
     private final StoreViews stores;
     private final StateBudget budget;
+    private final LongSupplier reserve;
     private final NodeComponents node;
     private final AdmissionController admission;
     private final NodeCore core;
@@ -41,6 +43,7 @@ final class NodeTimers {
         this.links = links;
         this.stores = node.views().stores();
         this.budget = node.budget();
+        this.reserve = stores::reserve;
         this.node = node;
         this.admission = admission;
         this.core = core;
@@ -56,6 +59,7 @@ final class NodeTimers {
         if (Math.abs(now.nanos() - lastWeighed) >= WEIGH_NANOS) {
             lastWeighed = now.nanos();
             stores.weighAll();
+            budget.sampleHeap(true, reserve);
             reportLinks(now);
         }
         if (links.isLoaded() || admission.hasWaiters()) {
@@ -73,6 +77,7 @@ final class NodeTimers {
 
     /** Runs after every step, because a state transfer can fill the heap between two ticks. */
     void checkBudget() {
+        budget.sampleHeap(false, reserve);
         budget.warnIfHigh(core.stores().stagedBytes(), log::node, stores.catalog()::largest);
     }
 

@@ -25,13 +25,13 @@ record GrowthGuard(String name, StoreType type, StateBudget budget) {
             return;
         }
         long weight = HeapWeights.entry(key.length(), value.length());
-        if (budget.fits(weight + type.indexBytes() + (entries.size() == 0 ? StoreCatalog.STORE_BYTES : 0))) {
+        long added = weight + type.indexBytes() + (entries.size() == 0 ? StoreCatalog.STORE_BYTES : 0);
+        if (budget.surelyFits(added) || Trait.ESSENTIAL.appliesToStore(name)) {
             return; // spares the lookup
         }
         Siblings replaced = entries.get(key);
-        long growth = replaced == null ? weight : weight - freed(key, replaced, value);
-        boolean isAllowed = replaced != null && (growth <= 0 || budget.fits(growth));
-        if (!isAllowed && !Trait.ESSENTIAL.appliesToStore(name)) {
+        long growth = replaced == null ? added : weight - freed(key, replaced, value);
+        if (growth > 0 && !budget.fits(growth)) {
             throw new StateFullException("Cannot write to '" + LogSanitizer.sanitize(name) + "': " + budget.refuse());
         }
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.store;
 
+import dev.grapevine.runtime.support.JvmHeap;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.ByteArrays;
 import dev.grapevine.crdt.Siblings;
@@ -27,6 +28,8 @@ final class LookupCache {
     static final int MAX_PROBES = 16;
 
     private static final int INITIAL_CAPACITY = 8;
+    private static final int SMALL_CAPACITY = 1 << 15;
+    private static final int MAX_SLOT_BYTES = 2 * Long.BYTES;
 
     private final Supplier<SortedTree<Siblings>> entries;
     private volatile Table table = new Table(INITIAL_CAPACITY);
@@ -80,8 +83,17 @@ final class LookupCache {
     /** Replaces a full table with an empty one, larger if allowed. Copying entries would stall the calling reader. */
     private synchronized void resize(Table full) {
         if (table == full) {
-            table = new Table(Math.min(2 * full.capacity, Integer.highestOneBit(maxCapacity())));
+            int capacity = Math.min(2 * full.capacity, Integer.highestOneBit(maxCapacity()));
+            while (capacity > SMALL_CAPACITY && !fitsHeap(capacity)) {
+                capacity /= 2;
+            }
+            table = new Table(capacity);
         }
+    }
+
+    /** Reads cannot be refused, so a large table must leave a tenth of the heap. */
+    private static boolean fitsHeap(int capacity) {
+        return JvmHeap.used() + (long) MAX_SLOT_BYTES * capacity <= JvmHeap.max() / 10 * 9;
     }
 
     /** Invalidates the changed keys before a new version is published. Must be followed by {@link #afterChange}. */

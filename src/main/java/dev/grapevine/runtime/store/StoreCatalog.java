@@ -1,5 +1,8 @@
 package dev.grapevine.runtime.store;
 
+import dev.grapevine.crdt.HeapWeights;
+import dev.grapevine.runtime.support.JvmHeap;
+import java.util.function.Function;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
@@ -49,9 +52,7 @@ public final class StoreCatalog {
         if (held.size() == 0 || store.equals(JobFormat.STORE)) {
             before = stores.remove(store);
         } else {
-            StoreType type = TypedValue.isTyped(store)
-                    ? StoreType.of(held.at(0).getValue().winner().value())
-                    : StoreType.MAP;
+            StoreType type = type(store, held);
             weight = STORE_BYTES
                     + held.weight() * (isCopied ? 2 : 1)
                     + (type == null ? 0 : (long) type.indexBytes() * held.size());
@@ -59,6 +60,32 @@ public final class StoreCatalog {
             before = stores.put(store, new Stats(TypedValue.name(store), label, visible, weight));
         }
         bytes.addAndGet(weight - (before == null ? 0 : before.bytes));
+    }
+
+    private static @Nullable StoreType type(String store, SortedTree<Siblings> entries) {
+        return TypedValue.isTyped(store)
+                ? StoreType.of(entries.at(0).getValue().winner().value())
+                : StoreType.MAP;
+    }
+
+    /**
+     * Returns the heap that the stores need although the JVM reports it as free: the records that their entries take
+     * once they are hidden, and the padding of large values.
+     *
+     * @param visible returns the visible entries of a store
+     */
+    long reserve(Function<String, SortedTree<Siblings>> visible) {
+        long records = 0;
+        long padding = 0;
+        for (String store : stores.keySet()) {
+            SortedTree<Siblings> entries = visible.apply(store);
+            StoreType type = entries.size() == 0 ? null : type(store, entries);
+            if (type != null && type.indexBytes() > 0) {
+                records += (long) StoreType.HIDDEN_KEY_BYTES * entries.size();
+            }
+            padding += HeapWeights.padding(entries);
+        }
+        return JvmHeap.ofObjects(records) + JvmHeap.ofPadding(padding);
     }
 
     @Nullable StoreStats get(String store) {

@@ -16,6 +16,9 @@ public enum StoreType {
     KEYED_COUNTERS(7, "counters", "keyed counters"),
     ATOMIC_MAP(TypedValue.ATOMIC_MAP, "atomic", "an atomic map");
 
+    /** The heap of the record of a key that has expired, or whose member is gone. */
+    static final int HIDDEN_KEY_BYTES = 104;
+
     private final int number;
     private final String label;
     private final String description;
@@ -48,8 +51,8 @@ public enum StoreType {
      */
     int indexBytes() {
         return switch (this) {
-            case EXPIRING_MAP, KEYED_COUNTERS -> 104;
-            case PRESENCE -> 168;
+            case EXPIRING_MAP, KEYED_COUNTERS -> HIDDEN_KEY_BYTES;
+            case PRESENCE -> HIDDEN_KEY_BYTES + 64;
             default -> 0;
         };
     }

@@ -81,6 +81,11 @@ public final class StoreViews {
         });
     }
 
+    /** See {@link StoreCatalog#reserve}. Runs on the event loop. */
+    public long reserve() {
+        return catalog.reserve(core);
+    }
+
     /** Updates the catalog for one store. Runs on the event loop. */
     void weigh(String store) {
         StoreView twin = views.find(TypedValue.twin(store));
