@@ -1,5 +1,7 @@
 package dev.grapevine.process;
 
+import reactor.util.retry.Retry;
+import java.time.Duration;
 import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
@@ -39,12 +41,9 @@ final class HeapFiller {
         probes.remove("removed").block();
         node.leases().run("report", Await.PATIENCE, lease -> Mono.just("done")).block();
         APPLICATION_DATA.clear();
-        String large = "x".repeat(250_000);
-        Await.until("the application's garbage causes no refusal", () -> probes.put("added", large)
-                .thenReturn(true)
-                .onErrorReturn(StateFullException.class, false)
-                .blockOptional()
-                .orElseThrow());
+        probes.put("added", "x".repeat(250_000))
+                .retryWhen(Retry.fixedDelay(Long.MAX_VALUE, Duration.ofMillis(50)).filter(StateFullException.class::isInstance))
+                .block(Await.PATIENCE);
         Runtime.getRuntime().halt(0);
     }
 

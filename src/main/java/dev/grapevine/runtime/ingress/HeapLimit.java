@@ -25,7 +25,7 @@ public final class HeapLimit {
     private static final int MAX_GRANT = 10;
 
     /** The part of the state's reserve that the heap above all grants can take. */
-    private static final int SPARE = 10;
+    private static final int SPARE = 7;
 
     /** While the heap stays full, the time between collections doubles from and to these multiples of their duration. */
     private static final int MIN_BACKOFF = 10;

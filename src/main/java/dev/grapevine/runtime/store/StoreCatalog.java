@@ -24,6 +24,9 @@ public final class StoreCatalog {
     /** The heap of a store without its entries: its replica, its anti-entropy state, its view and its handle. */
     static final int STORE_BYTES = 4608;
 
+    /** The heap that an entry adds once it is hidden: its record, and its share of the tree of the visible entries. */
+    private static final int HIDDEN_KEY_BYTES = 144;
+
     private record Stats(String name, String type, long entries, long bytes) implements StoreStats {
 
         Stats plus(Stats other) {
@@ -81,7 +84,7 @@ public final class StoreCatalog {
             SortedTree<Siblings> entries = visible.apply(store);
             StoreType type = entries.size() == 0 ? null : type(store, entries);
             if (type != null && type.indexBytes() > 0) {
-                records += (long) StoreType.HIDDEN_KEY_BYTES * entries.size();
+                records += (long) HIDDEN_KEY_BYTES * entries.size();
             }
             padding += HeapWeights.padding(entries);
         }

@@ -16,9 +16,6 @@ public enum StoreType {
     KEYED_COUNTERS(7, "counters", "keyed counters"),
     ATOMIC_MAP(TypedValue.ATOMIC_MAP, "atomic", "an atomic map");
 
-    /** The heap of the record of a key that has expired, or whose member is gone. */
-    static final int HIDDEN_KEY_BYTES = 104;
-
     private final int number;
     private final String label;
     private final String description;
@@ -51,8 +48,8 @@ public enum StoreType {
      */
     int indexBytes() {
         return switch (this) {
-            case EXPIRING_MAP, KEYED_COUNTERS -> HIDDEN_KEY_BYTES;
-            case PRESENCE -> HIDDEN_KEY_BYTES + 64;
+            case EXPIRING_MAP, KEYED_COUNTERS -> 104;
+            case PRESENCE -> 168;
             default -> 0;
         };
     }
