@@ -1,67 +1,83 @@
 package dev.grapevine.crdt;
 
 import dev.grapevine.bytes.Bytes;
-import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.Iterator;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks the keys that have hidden values, each with the time at which this member checks whether to remove them. */
+/**
+ * Tracks the keys that have hidden values, each with the time at which this member checks whether to remove them. A key
+ * takes only a slot of a tree, because all entries of a full heap may expire at once.
+ */
 final class HiddenKeys {
 
-    private final TreeMap<Bytes, ScheduledCheck> byKey = new TreeMap<>();
-    private final TreeSet<ScheduledCheck> byTime = new TreeSet<>();
+    private static final SortedTree<Long> NONE = SortedTree.summing(new Measure<>() {
+        @Override
+        public long hash(Bytes key, Long at) {
+            return 0;
+        }
+
+        @Override
+        public long due(Long at) {
+            return at;
+        }
+    });
+
+    private final TreeEditor<Long> checks = NONE.edit();
+
+    /** Counted here, because a version of the tree would make the next change copy its path. */
+    private int size;
+
+    /** The time of the last change, which the keys that expire together share. */
+    private Long shared = 0L;
 
     boolean isEmpty() {
-        return byKey.isEmpty();
+        return size == 0;
     }
 
     /** Adds a key. If it is already present, the earlier check time applies. */
     void add(Bytes key, long at) {
-        ScheduledCheck planned = byKey.get(key);
-        if (planned == null || at < planned.at()) {
+        Long planned = checks.get(key);
+        if (planned == null || at < planned) {
             reschedule(key, at);
         }
     }
 
     /** Reschedules the check of a key. */
     void reschedule(Bytes key, long at) {
-        ScheduledCheck due = new ScheduledCheck(at, key);
-        ScheduledCheck planned = byKey.put(key, due);
-        if (planned != null) {
-            byTime.remove(planned);
+        if (shared != at) {
+            shared = at;
         }
-        byTime.add(due);
+        size += checks.get(key) == null ? 1 : 0;
+        checks.put(key, shared);
     }
 
     void remove(Bytes key) {
-        ScheduledCheck planned = byKey.remove(key);
-        if (planned != null) {
-            byTime.remove(planned);
+        if (size > 0 && checks.get(key) != null) {
+            size--;
+            checks.put(key, null);
         }
     }
 
     /** Returns the key that follows {@code after}, or the first key if that is null; null if there is none. */
     @Nullable Bytes next(@Nullable Bytes after) {
-        return byKey.isEmpty() ? null : after == null ? byKey.firstKey() : byKey.higherKey(after);
-    }
-
-    /** Returns the earliest check, or null. */
-    @Nullable ScheduledCheck first() {
-        return byTime.isEmpty() ? null : byTime.first();
-    }
-
-    /**
-     * A scheduled check of a key.
-     *
-     * @param at the wall-clock time, in milliseconds
-     * @param key the key
-     */
-    record ScheduledCheck(long at, Bytes key) implements Comparable<ScheduledCheck> {
-
-        @Override
-        public int compareTo(ScheduledCheck other) {
-            int byTime = Long.compare(at, other.at);
-            return byTime != 0 ? byTime : key.compareTo(other.key);
+        for (Iterator<Map.Entry<Bytes, Long>> keys = checks.version().iterator(after); keys.hasNext(); ) {
+            Bytes key = keys.next().getKey();
+            if (!key.equals(after)) {
+                return key;
+            }
         }
+        return null;
+    }
+
+    /** Returns the time of the earliest check, or {@link Long#MAX_VALUE}. */
+    long earliest() {
+        return checks.version().earliest();
+    }
+
+    /** Returns the key with the earliest check, or null if none is due. */
+    @Nullable Bytes firstDue(long now) {
+        long earliest = earliest();
+        return isEmpty() || earliest > now ? null : checks.version().due(earliest, 1).get(0).getKey();
     }
 }

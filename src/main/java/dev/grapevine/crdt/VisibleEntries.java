@@ -291,8 +291,7 @@ public final class VisibleEntries {
         if (!presences.isScanned() || recheckFrom != null || !lost.isEmpty() || !expiredWinners.isEmpty()) {
             return 0;
         }
-        HiddenKeys.ScheduledCheck removal = hidden.first();
-        return Math.min(entries().earliest(), removal == null ? Long.MAX_VALUE : removal.at());
+        return Math.min(entries().earliest(), hidden.earliest());
     }
 
     /**
@@ -363,11 +362,10 @@ public final class VisibleEntries {
     public @Nullable Bytes nextRemoval(long now) {
         // Nothing can be removed while a state is being merged.
         for (int checks = merge == null ? MAX_CHECKS : 0; checks > 0; checks--) {
-            HiddenKeys.ScheduledCheck due = hidden.first();
-            if (due == null || due.at() > now) {
+            Bytes key = hidden.firstDue(now);
+            if (key == null) {
                 return null;
             }
-            Bytes key = due.key();
             if (!removable(key, now).isEmpty()) {
                 return key;
             }

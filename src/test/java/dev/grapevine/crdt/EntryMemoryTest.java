@@ -1,5 +1,7 @@
 package dev.grapevine.crdt;
 
+import java.util.stream.IntStream;
+import static org.assertj.core.api.Assertions.withinPercentage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.bytes.Bytes;
@@ -33,6 +35,29 @@ class EntryMemoryTest {
         long each = (usedBytes() - before) / ENTRIES;
         assertThat(map.entries().size()).isEqualTo(ENTRIES);
         assertThat(each - KEY_BYTES - VALUE_BYTES).isLessThanOrEqualTo(150);
+    }
+
+    @Test
+    void aKeyThatExpiresAddsAtMost32Bytes() {
+        List<Bytes> keys = IntStream.range(0, ENTRIES).mapToObj(i -> Bytes.utf8("k" + i)).toList();
+        HiddenKeys hidden = new HiddenKeys();
+        long before = usedBytes();
+        keys.forEach(key -> hidden.add(key, 1000));
+        assertThat((usedBytes() - before) / ENTRIES).isLessThanOrEqualTo(32);
+        assertThat(hidden.firstDue(1000)).isEqualTo(keys.get(0));
+    }
+
+    @Test
+    void thePaddingOfAFewLargeValuesIsFoundAmongManySmallOnes() {
+        DotMap map = new DotMap();
+        Origin origin = new Origin(new MemberId(1, 2), 3);
+        Bytes large = Bytes.wrap(new byte[210_000]); // four fill a region of 1 MiB
+        for (int i = 1; i <= 4000; i++) {
+            Dot dot = new Dot(origin, i);
+            Sibling written = new Sibling(dot, new HybridTimestamp(i, 0), i % 100 == 0 ? large : Bytes.EMPTY);
+            map.apply(Bytes.utf8("k" + i), dot, written, List.of());
+        }
+        assertThat(HeapWeights.padding(map.entries())).isCloseTo(10 * ((1L << 20) - 4 * 210_000), withinPercentage(20));
     }
 
     private static long usedBytes() {

@@ -41,9 +41,11 @@ final class HeapFiller {
         probes.remove("removed").block();
         node.leases().run("report", Await.PATIENCE, lease -> Mono.just("done")).block();
         APPLICATION_DATA.clear();
+        if (shape != Shape.EXPIRED_ENTRIES) { // which may also have filled the budget, until they are removed
         probes.put("added", "x".repeat(250_000))
                 .retryWhen(Retry.fixedDelay(Long.MAX_VALUE, Duration.ofMillis(50)).filter(StateFullException.class::isInstance))
                 .block(Await.PATIENCE);
+        }
         Runtime.getRuntime().halt(0);
     }
 

@@ -24,8 +24,8 @@ public final class HeapLimit {
     /** The largest grant, since the application may grow too. */
     private static final int MAX_GRANT = 10;
 
-    /** The part of the state's reserve that the heap above all grants can take. */
-    private static final int SPARE = 7;
+    /** The padding of large values that the heap above all grants can take. */
+    private static final int SPARE = 8;
 
     /** While the heap stays full, the time between collections doubles from and to these multiples of their duration. */
     private static final int MIN_BACKOFF = 10;
@@ -50,7 +50,7 @@ public final class HeapLimit {
     /** The size of the state at the last collection. */
     private volatile long fullSize;
 
-    private volatile long reserve;
+    private volatile long padding;
 
     // Confined to the event loop.
     private long sampledSize;
@@ -106,10 +106,10 @@ public final class HeapLimit {
     /**
      * Reads the heap, to renew the grant before a write needs it. Runs on the event loop.
      *
-     * @param reserved supplies the heap that the state needs although no reading shows it
+     * @param unusable supplies the padding of large values, which a reading counts as free
      */
-    void sample(long size, LongSupplier reserved) {
-        reserve = size > floor ? reserved.getAsLong() : 0;
+    void sample(long size, LongSupplier unusable) {
+        padding = size > floor ? unusable.getAsLong() : 0;
         long use = used.getAsLong();
         long reachable = size + grant(size, use);
         // The first reading after a collection has the least garbage, so only that may lower the forecast.
@@ -151,7 +151,7 @@ public final class HeapLimit {
 
     /** Updates the grant with a reading, and returns the space that the reading proves; 0 if it is high. */
     private synchronized long grant(long size, long use) {
-        long load = use + Math.max(0, reserve - SPARE * percent);
+        long load = use + Math.max(0, padding - SPARE * percent);
         long space = load <= LOW * percent ? (LOW + MIN_GRANT) * percent - load : 0;
         long wanted = space > 0 ? Math.max(granted, size + space) : granted;
         long capped = Math.max(floor, Math.min(wanted, size + MAX_GRANT * percent));

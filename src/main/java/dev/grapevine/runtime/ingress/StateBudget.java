@@ -104,12 +104,12 @@ public final class StateBudget {
     /**
      * Reads the heap if the state has changed much, or if the time has come. Runs on the event loop.
      *
-     * @param reserve supplies the heap that the stores need although it does not count as used
+     * @param padding supplies the heap that large values leave unusable
      */
-    public void sampleHeap(boolean isTime, LongSupplier reserve) {
+    public void sampleHeap(boolean isTime, LongSupplier padding) {
         long size = accepted();
         if (isTime || heap.isSampleDue(size)) {
-            heap.sample(size, reserve);
+            heap.sample(size, padding);
         }
     }
 

@@ -122,6 +122,7 @@ public record NodeComponents(
     private static StateBudget budget(
             NodeConfig config, boolean isSimulated, StoreCatalog catalog, Ingress ingress, GrapevineObserver observer) {
         long logBytes = config.settings().antiEntropy().logBytes();
+        // A simulation must not depend on the heap, so that a seed replays.
         HeapLimit heap = isSimulated
                 ? HeapLimit.none()
                 : new HeapLimit(

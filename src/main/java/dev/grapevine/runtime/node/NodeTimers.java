@@ -28,7 +28,7 @@ final class NodeTimers {
     private final PeerLinks links;
     private final StoreViews stores;
     private final StateBudget budget;
-    private final LongSupplier reserve;
+    private final LongSupplier padding;
     private final NodeComponents node;
     private final AdmissionController admission;
     private final NodeCore core;
@@ -43,7 +43,7 @@ final class NodeTimers {
         this.links = links;
         this.stores = node.views().stores();
         this.budget = node.budget();
-        this.reserve = stores::reserve;
+        this.padding = stores::padding;
         this.node = node;
         this.admission = admission;
         this.core = core;
@@ -59,7 +59,7 @@ final class NodeTimers {
         if (Math.abs(now.nanos() - lastWeighed) >= WEIGH_NANOS) {
             lastWeighed = now.nanos();
             stores.weighAll();
-            budget.sampleHeap(true, reserve);
+            budget.sampleHeap(true, padding);
             reportLinks(now);
         }
         if (links.isLoaded() || admission.hasWaiters()) {
@@ -77,7 +77,7 @@ final class NodeTimers {
 
     /** Runs after every step, because a state transfer can fill the heap between two ticks. */
     void checkBudget() {
-        budget.sampleHeap(false, reserve);
+        budget.sampleHeap(false, padding);
         budget.warnIfHigh(core.stores().stagedBytes(), log::node, stores.catalog()::largest);
     }
 

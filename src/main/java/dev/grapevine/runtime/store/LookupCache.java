@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.store;
 
+import java.util.function.LongSupplier;
 import dev.grapevine.runtime.support.JvmHeap;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.ByteArrays;
@@ -32,6 +33,7 @@ final class LookupCache {
     private static final int MAX_SLOT_BYTES = 2 * Long.BYTES;
 
     private final Supplier<SortedTree<Siblings>> entries;
+    private final LongSupplier freeHeap;
     private volatile Table table = new Table(INITIAL_CAPACITY);
     private volatile boolean isChanging;
 
@@ -41,7 +43,12 @@ final class LookupCache {
      * @param entries supplies the store's visible entries
      */
     LookupCache(Supplier<SortedTree<Siblings>> entries) {
+        this(entries, LookupCache::freeHeap);
+    }
+
+    LookupCache(Supplier<SortedTree<Siblings>> entries, LongSupplier freeHeap) {
         this.entries = entries;
+        this.freeHeap = freeHeap;
     }
 
     /** Returns the values of a key, or null if it is absent. */
@@ -84,7 +91,7 @@ final class LookupCache {
     private synchronized void resize(Table full) {
         if (table == full) {
             int capacity = Math.min(2 * full.capacity, Integer.highestOneBit(maxCapacity()));
-            while (capacity > SMALL_CAPACITY && !fitsHeap(capacity)) {
+            while (capacity > SMALL_CAPACITY && (long) MAX_SLOT_BYTES * capacity > freeHeap.getAsLong()) {
                 capacity /= 2;
             }
             table = new Table(capacity);
@@ -92,8 +99,8 @@ final class LookupCache {
     }
 
     /** Reads cannot be refused, so a large table must leave a tenth of the heap. */
-    private static boolean fitsHeap(int capacity) {
-        return JvmHeap.used() + (long) MAX_SLOT_BYTES * capacity <= JvmHeap.max() / 10 * 9;
+    private static long freeHeap() {
+        return JvmHeap.max() / 10 * 9 - JvmHeap.used();
     }
 
     /** Invalidates the changed keys before a new version is published. Must be followed by {@link #afterChange}. */

@@ -1,7 +1,6 @@
 package dev.grapevine.runtime.store;
 
 import dev.grapevine.crdt.HeapWeights;
-import dev.grapevine.runtime.support.JvmHeap;
 import java.util.function.Function;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
@@ -23,9 +22,6 @@ public final class StoreCatalog {
 
     /** The heap of a store without its entries: its replica, its anti-entropy state, its view and its handle. */
     static final int STORE_BYTES = 4608;
-
-    /** The heap that an entry adds once it is hidden: its record, and its share of the tree of the visible entries. */
-    private static final int HIDDEN_KEY_BYTES = 144;
 
     private record Stats(String name, String type, long entries, long bytes) implements StoreStats {
 
@@ -55,7 +51,9 @@ public final class StoreCatalog {
         if (held.size() == 0 || store.equals(JobFormat.STORE)) {
             before = stores.remove(store);
         } else {
-            StoreType type = type(store, held);
+            StoreType type = TypedValue.isTyped(store)
+                    ? StoreType.of(held.at(0).getValue().winner().value())
+                    : StoreType.MAP;
             weight = STORE_BYTES
                     + held.weight() * (isCopied ? 2 : 1)
                     + (type == null ? 0 : (long) type.indexBytes() * held.size());
@@ -65,30 +63,9 @@ public final class StoreCatalog {
         bytes.addAndGet(weight - (before == null ? 0 : before.bytes));
     }
 
-    private static @Nullable StoreType type(String store, SortedTree<Siblings> entries) {
-        return TypedValue.isTyped(store)
-                ? StoreType.of(entries.at(0).getValue().winner().value())
-                : StoreType.MAP;
-    }
-
-    /**
-     * Returns the heap that the stores need although the JVM reports it as free: the records that their entries take
-     * once they are hidden, and the padding of large values.
-     *
-     * @param visible returns the visible entries of a store
-     */
-    long reserve(Function<String, SortedTree<Siblings>> visible) {
-        long records = 0;
-        long padding = 0;
-        for (String store : stores.keySet()) {
-            SortedTree<Siblings> entries = visible.apply(store);
-            StoreType type = entries.size() == 0 ? null : type(store, entries);
-            if (type != null && type.indexBytes() > 0) {
-                records += (long) HIDDEN_KEY_BYTES * entries.size();
-            }
-            padding += HeapWeights.padding(entries);
-        }
-        return JvmHeap.ofObjects(records) + JvmHeap.ofPadding(padding);
+    /** Returns the {@linkplain HeapWeights#padding padding} of all stores, given their entries. */
+    long padding(Function<String, SortedTree<Siblings>> held) {
+        return stores.keySet().stream().map(held).mapToLong(HeapWeights::padding).sum();
     }
 
     @Nullable StoreStats get(String store) {

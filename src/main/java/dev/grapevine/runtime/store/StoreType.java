@@ -43,8 +43,8 @@ public enum StoreType {
     }
 
     /**
-     * Returns the heap per entry of this type's indexes. It includes the record of a hidden key from the start, because
-     * all entries may be hidden at once, without a write that could be refused.
+     * Returns the heap per entry of this type's indexes. It includes an upper bound for a hidden key from the start,
+     * because all entries may be hidden at once, without a write that could be refused.
      */
     int indexBytes() {
         return switch (this) {

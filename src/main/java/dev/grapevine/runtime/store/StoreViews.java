@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.store;
 
+import dev.grapevine.runtime.support.JvmHeap;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
@@ -81,9 +82,9 @@ public final class StoreViews {
         });
     }
 
-    /** See {@link StoreCatalog#reserve}. Runs on the event loop. */
-    public long reserve() {
-        return catalog.reserve(core);
+    /** Returns the heap that large values leave unusable, but that counts as free. Runs on the event loop. */
+    public long padding() {
+        return JvmHeap.ofPadding(catalog.padding(held));
     }
 
     /** Updates the catalog for one store. Runs on the event loop. */

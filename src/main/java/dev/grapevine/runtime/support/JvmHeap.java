@@ -14,7 +14,6 @@ public final class JvmHeap {
     private static final long MIN_REGION_BYTES = 1 << 20;
     private static final long MAX_REGION_BYTES = 32 << 20;
     private static final long REGIONS = 2048;
-    private static final long MAX_COMPRESSED_BYTES = 31L << 30;
 
     private JvmHeap() {}
 
@@ -55,21 +54,14 @@ public final class JvmHeap {
         return bytes;
     }
 
-    /** Returns the heap of small objects, given their size with compressed references. */
-    public static long ofObjects(long compressed) {
-        return compressed > 0 && (max() > MAX_COMPRESSED_BYTES || hasCollector("ZGC"))
-                ? compressed / 2 * 3
-                : compressed;
-    }
-
     /** Returns the heap that large arrays leave unusable, given how much that is in the smallest regions of G1. */
     public static long ofPadding(long padding) {
         long region = Math.max(MIN_REGION_BYTES, Math.min(MAX_REGION_BYTES, max() / REGIONS));
-        return padding > 0 && hasCollector("G1") ? padding / (region / MIN_REGION_BYTES) : 0;
+        return padding > 0 && isG1() ? padding / (region / MIN_REGION_BYTES) : 0;
     }
 
-    private static boolean hasCollector(String prefix) {
+    private static boolean isG1() {
         return ManagementFactory.getGarbageCollectorMXBeans().stream()
-                .anyMatch(collector -> collector.getName().startsWith(prefix));
+                .anyMatch(collector -> collector.getName().startsWith("G1"));
     }
 }

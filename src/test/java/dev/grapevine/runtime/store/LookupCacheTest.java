@@ -95,6 +95,21 @@ class LookupCacheTest {
         assertThat(cache.get(key(2))).isSameAs(after);
     }
 
+    @Test
+    void theTableStaysSmallInAFullHeap() {
+        int keys = 40_000;
+        fill(keys, LookupCacheTest::key);
+        LookupCache roomy = new LookupCache(() -> entries, () -> Long.MAX_VALUE);
+        LookupCache tight = new LookupCache(() -> entries, () -> 0);
+
+        for (int i = 0; i < 2 * keys; i++) {
+            assertThat(tight.get(key(i % keys))).isSameAs(roomy.get(key(i % keys)));
+        }
+
+        assertThat(roomy.size()).isGreaterThan(keys);
+        assertThat(tight.size()).isLessThan(keys);
+    }
+
     private static Effect changed(Bytes key, @Nullable Sibling written) {
         return new Effect.StoreChanged("s", key, written == null ? null : written.value(), WRITER);
     }

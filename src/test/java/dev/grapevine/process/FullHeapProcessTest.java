@@ -1,0 +1,74 @@
+package dev.grapevine.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.process.StateFiller.Shape;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Runs a {@link HeapFiller} on defaults, in a JVM that ends at its first {@link OutOfMemoryError}. */
+@NullMarked
+@Tag("real-time")
+class FullHeapProcessTest {
+
+    @Test
+    @Tag("ci")
+    void growthIsRefusedWhenTheApplicationNeedsHalfOfTheHeap(@TempDir Path directory) throws Exception {
+        fill(Shape.VALUES_OF_10_KB, "G1", directory);
+    }
+
+    @ParameterizedTest
+    @Tag("full")
+    @CsvSource({
+        "TINY_ENTRIES, G1",
+        "VALUES_OF_210_KB, G1",
+        "EXPIRED_ENTRIES, G1",
+        "JOBS_AND_ENTRIES, G1",
+        "VALUES_OF_10_KB, Serial",
+        "VALUES_OF_10_KB, Parallel"
+    })
+    void growthIsRefusedForOtherDataAndCollectors(Shape shape, String collector, @TempDir Path directory)
+            throws Exception {
+        fill(shape, collector, directory);
+    }
+
+    private static void fill(Shape shape, String collector, Path directory) throws Exception {
+        Path output = directory.resolve("output.txt");
+        Process filler = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Xmx96m",
+                        "-XX:+Use" + collector + "GC",
+                        "-XX:+ExitOnOutOfMemoryError",
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        HeapFiller.class.getName(),
+                        shape.name())
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        try {
+            assertThat(filler.waitFor(3, TimeUnit.MINUTES))
+                    .as("the process ends")
+                    .isTrue();
+        } finally {
+            filler.destroyForcibly();
+        }
+        String printed = Files.readString(output);
+        Matcher used = Pattern.compile("USED (\\d+)").matcher(printed);
+        assertThat(filler.exitValue()).as(printed).isZero();
+        assertThat(used.find()).as(printed).isTrue();
+        assertThat(Integer.parseInt(used.group(1)))
+                .as("the percentage of the heap in use after the refusal")
+                .isBetween(80, 90);
+    }
+}
