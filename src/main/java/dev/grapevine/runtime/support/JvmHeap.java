@@ -15,6 +15,9 @@ public final class JvmHeap {
     private static final long MAX_REGION_BYTES = 32 << 20;
     private static final long REGIONS = 2048;
 
+    /** An explicit collection promotes all survivors, so this pool holds only what was allocated while it ran. */
+    private static final String ZGC_YOUNG_POOL = "ZGC Young Generation";
+
     private JvmHeap() {}
 
     public static long max() {
@@ -46,7 +49,7 @@ public final class JvmHeap {
     private static long survived() {
         long bytes = 0;
         for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
-            if (pool.getType() == MemoryType.HEAP) {
+            if (pool.getType() == MemoryType.HEAP && !pool.getName().equals(ZGC_YOUNG_POOL)) {
                 MemoryUsage young = pool.isUsageThresholdSupported() ? null : pool.getCollectionUsage();
                 bytes += (young == null ? pool.getUsage() : young).getUsed();
             }

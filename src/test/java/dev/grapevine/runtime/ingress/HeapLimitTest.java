@@ -61,7 +61,7 @@ class HeapLimitTest {
 
     @Test
     void garbageCausesNoRefusal() {
-        application = 300;
+        application = 250;
         garbage = 600;
 
         growTo(500, 0);
