@@ -3,7 +3,7 @@ package dev.grapevine.crdt;
 /**
  * Estimates the heap that entries take with compressed references. {@code StateBudgetProcessTest} measures it.
  *
- * <p>For ten shapes of data in a heap of 128 MiB, the measured heap was 52 to 93% of the estimate.
+ * <p>For ten shapes of data in a heap of 128 MiB, the measured heap was 50 to 93% of the estimate.
  */
 public final class HeapWeights {
 

@@ -78,6 +78,8 @@ final class HiddenKeys {
     /** Returns the key with the earliest check, or null if none is due. */
     @Nullable Bytes firstDue(long now) {
         long earliest = earliest();
-        return isEmpty() || earliest > now ? null : checks.version().due(earliest, 1).get(0).getKey();
+        return isEmpty() || earliest > now
+                ? null
+                : checks.version().due(earliest, 1).get(0).getKey();
     }
 }

@@ -1,8 +1,7 @@
 package dev.grapevine.crdt;
 
-import java.util.stream.IntStream;
-import static org.assertj.core.api.Assertions.withinPercentage;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.clock.Dot;
@@ -10,6 +9,7 @@ import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -39,7 +39,8 @@ class EntryMemoryTest {
 
     @Test
     void aKeyThatExpiresAddsAtMost32Bytes() {
-        List<Bytes> keys = IntStream.range(0, ENTRIES).mapToObj(i -> Bytes.utf8("k" + i)).toList();
+        List<Bytes> keys =
+                IntStream.range(0, ENTRIES).mapToObj(i -> Bytes.utf8("k" + i)).toList();
         HiddenKeys hidden = new HiddenKeys();
         long before = usedBytes();
         keys.forEach(key -> hidden.add(key, 1000));

@@ -1,18 +1,18 @@
 package dev.grapevine.process;
 
-import reactor.util.retry.Retry;
-import java.time.Duration;
 import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.process.StateFiller.Shape;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.StateFullException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
 import reactor.core.publisher.Mono;
+import reactor.util.retry.Retry;
 
 /**
  * An application that needs half of the heap, and writes one shape of data until it is refused. It prints the
@@ -42,9 +42,10 @@ final class HeapFiller {
         node.leases().run("report", Await.PATIENCE, lease -> Mono.just("done")).block();
         APPLICATION_DATA.clear();
         if (shape != Shape.EXPIRED_ENTRIES) { // which may also have filled the budget, until they are removed
-        probes.put("added", "x".repeat(250_000))
-                .retryWhen(Retry.fixedDelay(Long.MAX_VALUE, Duration.ofMillis(50)).filter(StateFullException.class::isInstance))
-                .block(Await.PATIENCE);
+            probes.put("added", "x".repeat(250_000))
+                    .retryWhen(Retry.fixedDelay(Long.MAX_VALUE, Duration.ofMillis(50))
+                            .filter(StateFullException.class::isInstance))
+                    .block(Await.PATIENCE);
         }
         Runtime.getRuntime().halt(0);
     }

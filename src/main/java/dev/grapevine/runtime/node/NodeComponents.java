@@ -1,13 +1,12 @@
 package dev.grapevine.runtime.node;
 
-import dev.grapevine.runtime.ingress.HeapLimit;
-import dev.grapevine.runtime.support.JvmHeap;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.SimulatedScheduler;
 import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.call.CallRuntime;
+import dev.grapevine.runtime.ingress.HeapLimit;
 import dev.grapevine.runtime.ingress.Ingress;
 import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.lease.LeaseNode;
@@ -16,6 +15,7 @@ import dev.grapevine.runtime.storage.NodeStorage;
 import dev.grapevine.runtime.store.HostNode;
 import dev.grapevine.runtime.store.StoreCatalog;
 import dev.grapevine.runtime.support.CommandQueue;
+import dev.grapevine.runtime.support.JvmHeap;
 import dev.grapevine.runtime.support.StartReminder;
 import dev.grapevine.runtime.support.TaskDispatcher;
 import dev.grapevine.runtime.topic.AcknowledgeTimeouts;
@@ -131,7 +131,8 @@ public record NodeComponents(
                         JvmHeap::used,
                         JvmHeap::collect,
                         config.environment().nanos());
-        return new StateBudget(config.stateBudget(), heap, () -> logBytes + catalog.bytes(), ingress::queuedBytes, observer);
+        return new StateBudget(
+                config.stateBudget(), heap, () -> logBytes + catalog.bytes(), ingress::queuedBytes, observer);
     }
 
     /** Handlers get threads of their own, so that blocking ones do not starve the subscribers of topics. */

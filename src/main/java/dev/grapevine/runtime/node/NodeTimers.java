@@ -1,6 +1,5 @@
 package dev.grapevine.runtime.node;
 
-import java.util.function.LongSupplier;
 import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.protocol.NodeCore;
 import dev.grapevine.protocol.step.Input;
@@ -13,6 +12,7 @@ import dev.grapevine.runtime.store.StoreViews;
 import dev.grapevine.runtime.topic.AcknowledgeTimeouts;
 import dev.grapevine.runtime.topic.Backlog;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /** Runs the periodic work of the runtime at each gossip round, so that a node needs only one timer. */
 final class NodeTimers {

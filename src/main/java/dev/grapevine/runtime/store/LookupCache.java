@@ -1,18 +1,18 @@
 package dev.grapevine.runtime.store;
 
-import java.util.function.LongSupplier;
-import dev.grapevine.runtime.support.JvmHeap;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.ByteArrays;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.runtime.support.JvmHeap;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,6 @@
 package dev.grapevine.runtime.store;
 
 import dev.grapevine.crdt.HeapWeights;
-import java.util.function.Function;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
@@ -15,6 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The type and size of every store that has entries, open here or not. Updated on the event loop; read from any thread. */
@@ -65,7 +65,10 @@ public final class StoreCatalog {
 
     /** Returns the {@linkplain HeapWeights#padding padding} of all stores, given their entries. */
     long padding(Function<String, SortedTree<Siblings>> held) {
-        return stores.keySet().stream().map(held).mapToLong(HeapWeights::padding).sum();
+        return stores.keySet().stream()
+                .map(held)
+                .mapToLong(HeapWeights::padding)
+                .sum();
     }
 
     @Nullable StoreStats get(String store) {

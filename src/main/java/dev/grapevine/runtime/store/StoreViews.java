@@ -1,6 +1,5 @@
 package dev.grapevine.runtime.store;
 
-import dev.grapevine.runtime.support.JvmHeap;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
@@ -10,6 +9,7 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.stores.StoreReader;
 import dev.grapevine.protocol.stores.replica.HorizonTable;
 import dev.grapevine.runtime.support.DrainSubscription;
+import dev.grapevine.runtime.support.JvmHeap;
 import dev.grapevine.runtime.support.WeakValueCache;
 import java.util.ArrayList;
 import java.util.HashSet;
