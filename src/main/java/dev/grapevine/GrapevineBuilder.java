@@ -394,8 +394,8 @@ public final class GrapevineBuilder {
 
     /**
      * Sets the heap budget of the replicated state: all maps, the other data types and the enqueued jobs. The default is
-     * three quarters of the maximum heap. The budget also ends once less than a fifth of the heap is free, which
-     * the node confirms with {@link System#gc()} before it refuses a write.
+     * three quarters of the maximum heap. Growth is refused earlier once less than a fifth of the heap is free, which
+     * the node first confirms with {@link System#gc()}.
      *
      * <p>A local write that would grow the state beyond the budget fails with a {@link
      * dev.grapevine.replicated.StateFullException}. Removals and the writes of other members are always applied, so give

@@ -63,7 +63,7 @@ final class HiddenKeys {
     @Nullable Bytes next(@Nullable Bytes after) {
         for (Iterator<Map.Entry<Bytes, Long>> keys = checks.version().iterator(after); keys.hasNext(); ) {
             Bytes key = keys.next().getKey();
-            if (!key.equals(after)) {
+            if (after == null || !key.equals(after)) {
                 return key;
             }
         }
