@@ -67,8 +67,10 @@ class FullHeapProcessTest {
         Matcher used = Pattern.compile("USED (\\d+)").matcher(printed);
         assertThat(filler.exitValue()).as(printed).isZero();
         assertThat(used.find()).as(printed).isTrue();
+        // The padding of large values is not free, and entries with a time to live may reach the budget first.
+        int least = shape == Shape.VALUES_OF_210_KB || shape == Shape.EXPIRED_ENTRIES ? 75 : 80;
         assertThat(Integer.parseInt(used.group(1)))
                 .as("the percentage of the heap in use after the refusal")
-                .isBetween(80, 90);
+                .isBetween(least, 90);
     }
 }

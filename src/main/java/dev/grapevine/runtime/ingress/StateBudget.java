@@ -4,6 +4,7 @@ import dev.grapevine.observe.GrapevineObserver;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,7 +32,7 @@ public final class StateBudget {
     private final LongSupplier queued;
     private final GrapevineObserver observer;
     private final AtomicLong jobs = new AtomicLong();
-    private volatile boolean hasRefused;
+    private volatile @Nullable String refusal;
     private boolean isHighLogged;
     private boolean isFullLogged;
     private long reported = -1;
@@ -93,12 +94,13 @@ public final class StateBudget {
 
     /** Records that a write is refused, and returns the reason. */
     public String refuse() {
-        hasRefused = true;
         long size = accepted();
-        String reason = heap.isFull() && size < configured
+        String bound = heap.isFull() && size < configured
                 ? " bytes, and the heap is full (-Xmx). "
                 : " of its " + configured + " bytes (" + SETTING + "). ";
-        return "the replicated state takes " + size + reason + REMEDY;
+        String reason = "the replicated state takes " + size + bound + REMEDY;
+        refusal = reason;
+        return reason;
     }
 
     /**
@@ -146,14 +148,14 @@ public final class StateBudget {
             reportedLimit = limit;
             observer.stateSizeChanged(used, limit);
         }
-        if (hasRefused && !isFullLogged) {
+        if (refusal != null && !isFullLogged) {
             isFullLogged = true;
-            log.warn("{}: refusing writes that grow the state: {}", node.get(), refuse());
+            log.warn("{}: refusing writes that grow the state: {}", node.get(), refusal);
         }
         if (hasEased && used + staged < limit * RECOVERY_SHARE && isHighLogged) {
             isHighLogged = false;
             isFullLogged = false;
-            hasRefused = false;
+            refusal = null;
             log.info("{}: the replicated state is down to {} of {} bytes", node.get(), used, limit);
         }
     }
