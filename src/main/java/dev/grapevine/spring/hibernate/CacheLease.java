@@ -2,6 +2,7 @@ package dev.grapevine.spring.hibernate;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.cache.SharedCaches;
+import dev.grapevine.membership.LinkStatus;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Origin;
@@ -21,7 +22,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -110,19 +110,21 @@ final class CacheLease {
         }
         tracker.writers.caches(sender, request.roles());
         boolean isGranted = tracker.confirmer.grant(sender.origin(), request.lease(), peers().keySet());
-        return message(isGranted ? tracker.leaseLength.toNanos() : 0, caches::evictionMark);
-    }
-
-    private LeaseMessage message(long lease, Supplier<String> mark) {
+        List<Integer> cached = List.copyOf(roles.keySet());
         return new LeaseMessage(
-                lease, tracker.slots.ownLocks(tracker.nanos()), List.copyOf(roles.keySet()), mark.get());
+                isGranted ? tracker.leaseLength.toNanos() : 0,
+                tracker.slots.ownLocks(tracker.nanos()),
+                cached,
+                caches.evictionMark(),
+                tracker.writers.departures(cached, tracker.nanos()));
     }
 
     /** Returns the peers to ask. */
     private synchronized Map<Origin, Member> updateWriters() {
         Map<Origin, Member> peers = peers();
+        Map<Origin, Member> linked = others(node.links().stream().map(LinkStatus::peer));
         long now = tracker.nanos();
-        tracker.writers.update(origins(node.members()), peers, isValid(grant.term, now), now);
+        tracker.writers.update(origins(node.members()), peers, linked, isValid(grant.term, now), now);
         return peers;
     }
 
@@ -132,9 +134,12 @@ final class CacheLease {
 
     /** Includes the members that have left and still run. */
     private Map<Origin, Member> peers() {
+        return others(Stream.concat(node.members().stream(), tracker.service.responders().stream()));
+    }
+
+    private Map<Origin, Member> others(Stream<Member> members) {
         Map<Origin, Member> peers = new TreeMap<>();
-        Stream.concat(node.members().stream(), tracker.service.responders().stream())
-                .filter(member ->
+        members.filter(member ->
                         !isSimulated && !member.id().equals(node.self().id()))
                 .forEach(member -> peers.put(member.origin(), member));
         return peers;
@@ -188,7 +193,9 @@ final class CacheLease {
             report(obstacle);
             return;
         }
-        LeaseMessage request = message(ReadLease.view(node.self().origin(), peers.keySet()), () -> "");
+        long view = ReadLease.view(node.self().origin(), peers.keySet());
+        LeaseMessage request = new LeaseMessage(
+                view, tracker.slots.ownLocks(tracker.nanos()), List.copyOf(roles.keySet()), "", List.of());
         Set<Origin> serving = origins(tracker.service.responders());
         renewal = Flux.fromIterable(peers.values())
                 .filter(peer -> serving.contains(peer.origin()) || tracker.writers.grantsLeases(peer))
@@ -222,6 +229,9 @@ final class CacheLease {
                 .flatMap(reply -> {
                     tracker.writers.locked(peer, reply.locks(), tracker.nanos());
                     tracker.writers.caches(peer, reply.roles());
+                    reply.departures().stream()
+                            .filter(departure -> !departure.origin().equals(node.self().origin()))
+                            .forEach(departure -> tracker.writers.departed(departure, reply.roles(), tracker.nanos()));
                     if (reply.lease() == 0) {
                         report(peer.name() + " sees other members, or finds this one too slow");
                     }

@@ -117,7 +117,7 @@ final class ChangeTracker {
     }
 
     private LeaseMessage locksOnly() {
-        return new LeaseMessage(0, slots.ownLocks(nanos()), List.of(), "");
+        return new LeaseMessage(0, slots.ownLocks(nanos()), List.of(), "", List.of());
     }
 
     /** Locks slots, and returns when no instance serves them. */

@@ -3,6 +3,8 @@ package dev.grapevine.spring.hibernate;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.BytesWriter;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -14,8 +16,17 @@ import java.util.List;
  * @param lease in a request, the view for which it asks a lease; in a reply, the granted nanoseconds; otherwise 0
  * @param roles in a renewal and its reply, the roles that the sender caches
  * @param mark in a reply, the sender's eviction mark
+ * @param departures in a reply, the writers that have recently left or died, of which a new member knows nothing
  */
-record LeaseMessage(long lease, SlotTable.Locks locks, List<Integer> roles, String mark) {
+record LeaseMessage(long lease, SlotTable.Locks locks, List<Integer> roles, String mark, List<Departure> departures) {
+
+    /**
+     * A writer that is no longer a member.
+     *
+     * @param age the nanoseconds since its departure
+     * @param lacked those of the sender's roles that it does not cache, which are usually none
+     */
+    record Departure(Origin origin, String name, long age, List<Integer> lacked) {}
 
     static final Codec<LeaseMessage> CODEC = new Codec<>() {
 
@@ -30,11 +41,22 @@ record LeaseMessage(long lease, SlotTable.Locks locks, List<Integer> roles, Stri
         public Bytes encode(LeaseMessage message) {
             BytesWriter out = new BytesWriter().writeByte(VERSION);
             out.writeLong(message.lease).writeLong(message.locks.number());
-            for (List<Integer> list : List.of(message.locks.slots(), message.roles)) {
-                out.writeInt(list.size());
-                list.forEach(out::writeInt);
+            writeList(message.locks.slots(), out);
+            writeList(message.roles, out);
+            out.writeSized(Bytes.utf8(message.mark));
+            if (!message.departures.isEmpty()) {
+                out.writeInt(message.departures.size());
             }
-            return out.writeSized(Bytes.utf8(message.mark)).toBytes();
+            for (Departure departure : message.departures) {
+                out.writeFixedOrigin(departure.origin).writeSized(Bytes.utf8(departure.name));
+                writeList(departure.lacked, out.writeLong(departure.age));
+            }
+            return out.toBytes();
+        }
+
+        private void writeList(List<Integer> list, BytesWriter out) {
+            out.writeInt(list.size());
+            list.forEach(out::writeInt);
         }
 
         @Override
@@ -46,8 +68,20 @@ record LeaseMessage(long lease, SlotTable.Locks locks, List<Integer> roles, Stri
             long lease = in.getLong();
             SlotTable.Locks locks = new SlotTable.Locks(in.getLong(), readList(in));
             List<Integer> roles = readList(in);
+            String mark = readText(bytes, in);
+            List<Departure> departures = new ArrayList<>();
+            for (int left = in.remaining() < Integer.BYTES ? 0 : in.getInt(); left > 0; left--) {
+                Origin origin = new Origin(new MemberId(in.getLong(), in.getLong()), in.getLong());
+                departures.add(new Departure(origin, readText(bytes, in), in.getLong(), readList(in)));
+            }
+            return new LeaseMessage(lease, locks, roles, mark, departures);
+        }
+
+        private String readText(Bytes bytes, ByteBuffer in) {
             int length = in.getInt();
-            return new LeaseMessage(lease, locks, roles, Codecs.utf8().decode(bytes.slice(in.position(), length)));
+            Bytes text = bytes.slice(in.position(), length);
+            in.position(in.position() + length);
+            return Codecs.utf8().decode(text);
         }
 
         private List<Integer> readList(ByteBuffer in) {

@@ -20,6 +20,7 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import reactor.core.Disposable;
@@ -321,8 +322,112 @@ class CacheLeaseTest {
         open(0, "products");
         cluster.await(cluster.node(1).leave(), ofSeconds(1));
 
-        assertThat(coversAfter(0, PRODUCTS, ofSeconds(29))).isFalse();
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(5))).isFalse();
+        cluster.stop(1);
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(24))).isFalse();
         assertThat(coversAfter(0, PRODUCTS, ofSeconds(2))).isTrue();
+    }
+
+    @Test
+    void aMemberWithoutTheCacheCausesABypassForAsLongAsItsShutdownTakes() {
+        start(SimulatedCluster.builder().members(2));
+        open(0, "products");
+        cluster.await(cluster.node(1).leave(), ofSeconds(1));
+
+        assertNeverCovers(0, PRODUCTS, ofSeconds(45));
+        cluster.stop(1);
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(2))).isTrue();
+    }
+
+    private int join(String... roles) {
+        int joiner = cluster.size();
+        cluster.grow(joiner + 1);
+        open(joiner, roles);
+        return joiner;
+    }
+
+    private void assertNeverCovers(int member, int role, Duration duration) {
+        for (long step = 0; step < duration.toMillis() / 10; step++) {
+            assertThat(covers(member, role)).as("at %s", cluster.time()).isFalse();
+            cluster.advance(ofMillis(10));
+        }
+    }
+
+    /** If that member is the only one, nothing but its link reveals it. */
+    @ParameterizedTest
+    @CsvSource({"1, 1", "1, 30", "2, 1", "2, 30"})
+    void aJoinerBypassesTheCacheWhileAMemberWithoutItIsStopping(int members, int latency) {
+        start(SimulatedCluster.builder().members(members).latency(ofMillis(latency), Duration.ZERO));
+        IntStream.range(1, members).forEach(member -> open(member, "products"));
+        cluster.await(cluster.node(0).leave(), ofSeconds(1));
+        cluster.advance(ofSeconds(1));
+
+        int joiner = join("products");
+
+        assertNeverCovers(joiner, PRODUCTS, ofSeconds(10));
+        cluster.stop(0);
+        assertNeverCovers(joiner, PRODUCTS, ofSeconds(18));
+        assertThat(coversAfter(joiner, PRODUCTS, ofSeconds(3))).isTrue();
+    }
+
+    @Test
+    void aJoinerLearnsOfADepartureFromAMemberThatDidNotSeeItEither() {
+        start(SimulatedCluster.builder().members(2));
+        open(0, "products");
+        open(1, "products", "rates");
+        cluster.advance(ofSeconds(1));
+        cluster.stop(0);
+        join("products", "rates");
+        cluster.advance(ofSeconds(2));
+        cluster.stop(1);
+
+        int joiner = join("products", "rates");
+
+        assertNeverCovers(joiner, RATES, ofSeconds(27));
+        assertThat(covers(joiner, PRODUCTS)).isTrue();
+        assertThat(coversAfter(joiner, RATES, ofSeconds(2))).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aJoinerCachesAtOnceAndGetsTheLocksOfAStoppingMemberThatHasTheCache(int members) {
+        start(SimulatedCluster.builder().members(members));
+        IntStream.range(0, members).forEach(member -> open(member, "products"));
+        cluster.advance(ofSeconds(1));
+        cluster.await(cluster.node(0).drain(), ofSeconds(5));
+        int slot = SlotTable.slot(PRODUCTS, 1L);
+        trackers.get(0).slots.lock(List.of(slot), trackers.get(0).nanos());
+
+        int joiner = join("products");
+
+        assertThat(cluster.runUntil(() -> covers(joiner, PRODUCTS), ofMillis(500)))
+                .isTrue();
+        assertThat(cutoff(joiner, slot)).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
+    void aJoinerEvictsWhatAStoppedMemberMayHaveCommittedAndNobodyClearsTwice() {
+        startThree(SimulatedCluster.builder().latency(ofMillis(40), Duration.ZERO));
+        cluster.stop(1);
+        cluster.advance(ofSeconds(5));
+        int joiner = join("products");
+        List<Integer> readers = List.of(0, 2, joiner);
+        readers.forEach(reader ->
+                Flux.interval(ofMillis(7), cluster.scheduler(reader)).subscribe(tick -> covers(reader, PRODUCTS)));
+        cluster.advance(ofSeconds(3));
+        assertThat(covers(joiner, PRODUCTS)).isTrue();
+        int slot = SlotTable.slot(PRODUCTS, 1L);
+        long loaded = trackers.get(joiner).now();
+
+        cluster.advance(ofSeconds(20));
+        assertThat(cutoff(joiner, slot)).isLessThan(loaded);
+        cluster.advance(ofMillis(2_500));
+        assertThat(cutoff(joiner, slot)).isGreaterThan(loaded);
+
+        List<Long> cleared =
+                readers.stream().map(reader -> cutoff(reader, slot)).toList();
+        cluster.advance(ofSeconds(40));
+        assertThat(readers).map(reader -> cutoff(reader, slot)).isEqualTo(cleared);
     }
 
     @Test

@@ -92,9 +92,23 @@ class SlotTableTest {
 
     @Test
     void locksKeepTheirWireFormat() {
-        LeaseMessage message = new LeaseMessage(2, new Locks(3, List.of(4)), List.of(-5), "m");
+        LeaseMessage message = new LeaseMessage(2, new Locks(3, List.of(4)), List.of(-5), "m", List.of());
         String hex =
                 "01" + "0000000000000002" + "0000000000000003" + "0000000100000004" + "00000001fffffffb" + "000000016d";
+
+        assertThat(HexFormat.of().formatHex(LeaseMessage.CODEC.encode(message).toArray()))
+                .isEqualTo(hex);
+        assertThat(LeaseMessage.CODEC.decode(Bytes.wrap(HexFormat.of().parseHex(hex + "ff"))))
+                .isEqualTo(message);
+    }
+
+    @Test
+    void departuresFollowTheFieldsThatEarlierReleasesRead() {
+        var departure = new LeaseMessage.Departure(new Origin(new MemberId(6, 7), 8), "n", 9, List.of(-5));
+        LeaseMessage message = new LeaseMessage(2, new Locks(3, List.of(4)), List.of(-5), "m", List.of(departure));
+        String hex = "01" + "0000000000000002" + "0000000000000003" + "0000000100000004" + "00000001fffffffb"
+                + "000000016d" + "00000001" + "0000000000000006" + "0000000000000007" + "0000000000000008"
+                + "000000016e" + "0000000000000009" + "00000001fffffffb";
 
         assertThat(HexFormat.of().formatHex(LeaseMessage.CODEC.encode(message).toArray()))
                 .isEqualTo(hex);
