@@ -31,6 +31,7 @@ import org.springframework.boot.cache.metrics.CacheMeterBinderProvider;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.interceptor.CacheResolver;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
@@ -126,6 +127,12 @@ public class GrapevineCacheAutoConfiguration {
             Duration wait = beans.containsBean("grapevineSimulatedNode") ? Duration.ZERO : eviction.evictionWait();
             return new NamedCaches(caches::getObject, transactions, timer, new EvictionWaiter(wait))
                     .including(properties.caches());
+        }
+
+        @Bean
+        @ConditionalOnMissingBean
+        WarmUpListener grapevineCacheWarmUpListener(ApplicationContext context, NamedCaches caches) {
+            return new WarmUpListener(context, caches);
         }
 
         @Bean

@@ -7,9 +7,11 @@ import dev.grapevine.spring.support.TransactionBuffer;
 import dev.grapevine.spring.support.TransactionTracker;
 import dev.grapevine.spring.support.Transactions;
 import dev.grapevine.spring.support.Transactions.End;
+import dev.grapevine.spring.support.Waiter;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -36,6 +38,8 @@ final class NamedCache {
     private final SpringKeys keys = new SpringKeys();
     private final LocalCaches local;
     private final MissTracker misses = new MissTracker();
+    private final PutClassifier puts = new PutClassifier();
+    private final BooleanSupplier isWarmingUp;
     private final Scheduler timer;
     private final LongSupplier clock;
     private final TransactionTracker transactions;
@@ -50,8 +54,10 @@ final class NamedCache {
             Supplier<SharedCaches> caches,
             TransactionTracker transactions,
             Scheduler timer,
-            EvictionWaiter waiter) {
+            EvictionWaiter waiter,
+            BooleanSupplier isWarmingUp) {
         this.name = name;
+        this.isWarmingUp = isWarmingUp;
         this.waiter = waiter;
         this.confirmation = waiter.confirmationOf(this);
         this.timer = timer;
@@ -104,6 +110,22 @@ final class NamedCache {
 
     void missed(Object key, Load<Object> load) {
         misses.missed(key, load, clock.getAsLong());
+        puts.missed(key, caller(), clock.getAsLong());
+    }
+
+    /** Notes that this thread loads a key without a direct put, which its misses therefore no longer await. */
+    void loadsWithoutPut(Object key) {
+        puts.withdraw(key, caller());
+    }
+
+    /** Pairs a direct put with the misses before it. */
+    PutClassifier.Kind classifyPut(Object key) {
+        PutClassifier.Kind kind = puts.classify(key, caller(), clock.getAsLong());
+        return isWarmingUp.getAsBoolean() ? PutClassifier.Kind.LOAD : kind;
+    }
+
+    private static @Nullable Thread caller() {
+        return Waiter.mayBlock() ? Thread.currentThread() : null;
     }
 
     /** The load whose result a put by hand stores. */
@@ -141,6 +163,13 @@ final class NamedCache {
         repeatIfUnsure(key, context);
         replace.run();
         return true;
+    }
+
+    /** Replaces for a call of Spring's {@code Cache}, which waits no more than {@link #evictDirectly} does. */
+    void replaceDirectly(Load<Object> load, Cache target, Object key, @Nullable Object value) {
+        if (replace(load, target, key, value, null)) {
+            waiter.leaveToResponses(this);
+        }
     }
 
     /** Evicts a key or {@link #ALL} on all instances: at the end of the transaction, or now if there is none. */

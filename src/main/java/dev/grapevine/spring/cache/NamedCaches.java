@@ -29,6 +29,7 @@ final class NamedCaches {
 
     private final Function<String, NamedCache> create;
     private final EvictionWaiter waiter;
+    private volatile boolean isWarmingUp = true;
 
     /** Spares the creation of a decorator at each {@code getCache}. Weak, since managers replace their caches. */
     private final Map<Cache, Cache> decorated = new ConcurrentReferenceHashMap<>(16, ReferenceType.WEAK);
@@ -36,7 +37,12 @@ final class NamedCaches {
     NamedCaches(
             Supplier<SharedCaches> shared, TransactionTracker transactions, Scheduler timer, EvictionWaiter waiter) {
         this.waiter = waiter;
-        this.create = name -> new NamedCache(name, shared, transactions, timer, waiter);
+        this.create = name -> new NamedCache(name, shared, transactions, timer, waiter, () -> isWarmingUp);
+    }
+
+    /** From now on, a direct put that answers no miss evicts its key on the other instances. */
+    void endWarmUp() {
+        isWarmingUp = false;
     }
 
     EvictionWaiter waiter() {

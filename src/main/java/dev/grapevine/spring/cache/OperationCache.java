@@ -39,6 +39,9 @@ final class OperationCache extends SharedCacheDecorator {
     @Override
     void lookedUp(Object key, Load<Object> began, boolean hit) {
         load = began;
+        if (!hit) {
+            named.loadsWithoutPut(key);
+        }
     }
 
     /**

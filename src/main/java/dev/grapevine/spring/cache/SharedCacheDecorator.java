@@ -111,6 +111,9 @@ class SharedCacheDecorator implements Cache {
         private final Object key;
         private final Callable<?> loader;
 
+        /** False if the cache got another value during the load, which is not this call's to discard. */
+        private boolean isStored;
+
         SyncCall(Object key, Callable<?> loader) {
             this.key = key;
             this.loader = loader;
@@ -147,7 +150,10 @@ class SharedCacheDecorator implements Cache {
             try {
                 Object value = loader.call();
                 return () -> {
-                    store(() -> value);
+                    store(() -> {
+                        isStored = true;
+                        return value;
+                    });
                     return new SimpleValueWrapper(value);
                 };
             } catch (Exception failure) { // the cache counts and wraps it
@@ -163,7 +169,9 @@ class SharedCacheDecorator implements Cache {
 
         @Override
         public void discardIfStale(Load<Object> load) {
-            SharedCacheDecorator.this.discardIfStale(key, load);
+            if (isStored) {
+                SharedCacheDecorator.this.discardIfStale(key, load);
+            }
         }
     }
 
@@ -200,6 +208,7 @@ class SharedCacheDecorator implements Cache {
 
     private Load<Object> beginLoad(Object key) {
         named.learn(key);
+        named.loadsWithoutPut(key);
         return named.shared().beginLoad();
     }
 
@@ -211,19 +220,28 @@ class SharedCacheDecorator implements Cache {
 
     @Override
     public void put(Object key, @Nullable Object value) {
+        // Also within another decorated cache, whose miss this one has seen too.
+        PutClassifier.Kind kind = named.classifyPut(key);
         if (!named.isRegistered() || named.local().isWriting()) {
             named.learn(key);
             target.put(key, value);
             return;
         }
         Load<Object> load = named.loadOf(key);
-        named.store(load, target, key, value);
-        discardIfStale(key, load); // the caller may have meant to replace the present value
+        switch (kind) {
+            case LOAD -> {
+                named.store(load, target, key, value);
+                discardIfStale(key, load); // the caller may have meant to replace the present value
+            }
+            case WRITE -> named.replaceDirectly(load, target, key, value);
+            case CONTESTED -> evict(key);
+        }
     }
 
     @Override
     public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
         named.learn(key);
+        named.classifyPut(key); // it may answer a miss, but replaces no value and so is never a write
         Load<Object> load = named.isRegistered() && !named.local().isWriting() ? named.loadOf(key) : null;
         ValueWrapper present = target.putIfAbsent(key, value);
         if (present == null) {

@@ -140,7 +140,7 @@ class SpringCachesTest {
     @Tag("full")
     void everyWayToEvictReachesTheOtherApplication(Way way) {
         start();
-        cache(there).put("apple", "old");
+        cache(there).get("apple", () -> "old");
         andHeard(way.change);
         await(() -> cache(there).get("apple") == null);
         assertSentOnce();
@@ -193,8 +193,8 @@ class SpringCachesTest {
             prices.put("pear");
             assertThat(count(here, Event.SENT)).isZero();
             // Somebody reads the row as it was.
-            cache(here).put("apple", "old");
-            cache(here).put("pear", "old");
+            cache(here).putIfAbsent("apple", "old");
+            CacheDecorators.unwrap(cache(here)).put("pear", "old");
         }));
         assertThat(cache(here).get("apple")).isNull();
         assertThat(cache(here).get("pear", String.class)).isEqualTo("new");

@@ -1,0 +1,104 @@
+package dev.grapevine.spring.cache;
+
+import dev.grapevine.internal.BoundedMaps;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells the loads among direct puts from the writes: each miss is answered by one put, and any further put is a write.
+ * A load that is taken for a write evicts the key elsewhere, where the next load could do the same. A write that is taken
+ * for a load leaves old values there, so a miss that gets no put must lapse soon. Thread-safe.
+ *
+ * <p>A caller is the thread of blocking code, which loads one value at a time. It is null on an event loop.
+ */
+@NullMarked
+final class PutClassifier {
+
+    enum Kind {
+        LOAD,
+        WRITE,
+        /** Either this put or the one that was taken for the load is a write, so this value may be the older one. */
+        CONTESTED
+    }
+
+    private static final int MAX_KEYS = 10_000;
+    private static final long MAX_LOAD_NANOS = Duration.ofMinutes(1).toNanos();
+
+    /** How long after a put those of overlapping loads may follow. */
+    private static final long OVERLAP_NANOS = Duration.ofSeconds(2).toNanos();
+
+    private static final class Misses {
+        int unanswered;
+        long firstAt;
+        long lastAt;
+
+        /** The caller that made all of them, as with double-checked locking. Its put answers them all. */
+        @Nullable Object soleCaller;
+
+        /** When the unanswered ones lapse. Null until a put follows the last miss. */
+        @Nullable Long lapseAt;
+
+        /** Whether a put has come after the lapse. If that was a slow load, the next one must not evict again. */
+        boolean isSlow;
+
+        boolean hasLapsed(long now) {
+            return now - lastAt > MAX_LOAD_NANOS || (lapseAt != null && now - lapseAt > 0);
+        }
+
+        boolean areAllBy(@Nullable Object caller) {
+            return caller != null && caller.equals(soleCaller);
+        }
+    }
+
+    private final Map<Object, Misses> misses = new LinkedHashMap<>();
+
+    synchronized void missed(Object key, @Nullable Object caller, long now) {
+        Misses open = misses.computeIfAbsent(key, first -> new Misses());
+        BoundedMaps.putLast(misses, key, open, MAX_KEYS);
+        if (open.unanswered == 0 || open.hasLapsed(now)) {
+            open.unanswered = 0;
+            open.firstAt = now;
+            open.soleCaller = caller;
+        } else if (!open.areAllBy(caller)) {
+            open.soleCaller = null;
+        }
+        open.unanswered++;
+        open.lastAt = now;
+        open.lapseAt = null;
+    }
+
+    /** Withdraws the misses of a caller that goes on to load the key without a put, as through an annotation. */
+    synchronized void withdraw(Object key, @Nullable Object caller) {
+        Misses open = misses.get(key);
+        if (open != null && open.areAllBy(caller)) {
+            misses.remove(key);
+        }
+    }
+
+    synchronized Kind classify(Object key, @Nullable Object caller, long now) {
+        Misses open = misses.get(key);
+        if (open == null || now - open.lastAt > MAX_LOAD_NANOS) {
+            return Kind.WRITE;
+        }
+        boolean isOwn = open.areAllBy(caller);
+        if (isOwn) {
+            misses.remove(key);
+        }
+        if (open.unanswered == 0) {
+            return isOwn || !open.hasLapsed(now) ? Kind.CONTESTED : Kind.WRITE;
+        }
+        if (open.hasLapsed(now)) {
+            open.isSlow = true;
+            open.unanswered = 0;
+            return Kind.WRITE;
+        }
+        open.unanswered--;
+        if (open.lapseAt == null) {
+            open.lapseAt = now + OVERLAP_NANOS + (open.isSlow ? 2 * (now - open.firstAt) : 0);
+        }
+        return Kind.LOAD;
+    }
+}
