@@ -26,6 +26,9 @@ final class HibernateWorkload extends ReadLeaseWorkload {
 
     private static final int HOT_ROWS = 3;
 
+    /** How long after its leave a stopped instance may still commit, as in a destroy method. */
+    private static final long LATE_COMMITS = 30_000;
+
     private record Commit(Instance writer, long began, long at) {}
 
     /** A row's value is its number of commits. */
@@ -73,6 +76,37 @@ final class HibernateWorkload extends ReadLeaseWorkload {
         if (!puts.isEmpty()) {
             reader.delay(random.nextInt(30)).subscribe(loaded -> puts.forEach(Runnable::run), run::fail);
         }
+        for (int index = 0; index < timeline.instances.size(); index++) {
+            readLateRow(reader, timeline.instances.get(index), ROWS + index);
+        }
+    }
+
+    /** Each instance changes a row of its own after its node has stopped. Even a later joiner must evict that row. */
+    private void readLateRow(Instance reader, Instance writer, int id) {
+        if (writer.isRunning() || writer.wasKilled) {
+            return;
+        }
+        SimulatedCache cache = caches.get(reader);
+        if (now() < writer.leftAt + LATE_COMMITS - 5_000) {
+            cache.load(id, "old").run();
+        } else if (now() > Math.max(writer.leftAt + LATE_COMMITS, writer.exitedAt) + 2 * PROMPT) {
+            audit.check(
+                    "a commit after a stop is evicted within 30 s",
+                    cache.get(id) == null,
+                    () -> reader + " at " + now() + " missed " + writer + ", which left at " + writer.leftAt,
+                    unless("a fault hid the leave", () -> timeline.during(writer.leftAt, writer.exitedAt)
+                            .anyMatch(Outage::separates)),
+                    unless("nobody could tell the joiner", () -> !hasWitness(reader, writer)));
+        }
+    }
+
+    private boolean hasWitness(Instance reader, Instance writer) {
+        long told = Math.max(writer.leftAt, reader.readyAt) + PROMPT;
+        return timeline.instances.stream()
+                .anyMatch(witness -> witness.served(writer.leftAt - PROMPT, told)
+                        && !mayAwaitDial(witness, writer, writer.leftAt)
+                        && !mayAwaitDial(witness, reader, told)
+                        && timeline.wereConnected(witness, reader, reader.startedAt, told));
     }
 
     private void check(Instance reader, List<Commit> commits, int value) {

@@ -4,28 +4,31 @@ import static dev.grapevine.swarm.Audit.unless;
 
 import dev.grapevine.cache.SharedCache;
 import dev.grapevine.cache.SharedCaches;
-import dev.grapevine.codec.Codecs;
 import dev.grapevine.faultcost.Figure.Column;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.simulation.SimulationRandom;
+import dev.grapevine.spring.cache.SimulatedSpringCache;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.springframework.cache.concurrent.ConcurrentMapCache;
 import reactor.core.publisher.Mono;
 
 /**
  * All instances cache and change the rows of one database, with the calls that Spring's annotations make. A few rows
  * change often, so that loads race with evictions. The others change rarely, so that a lost eviction stays visible.
+ * Every third row is loaded and written through by hand, with {@code get} and {@code put}.
  */
 @NullMarked
 final class SpringCacheWorkload extends ReadLeaseWorkload {
@@ -56,27 +59,34 @@ final class SpringCacheWorkload extends ReadLeaseWorkload {
     }
 
     private static final class Cache {
-        final int[] values = new int[ROWS];
+
+        /** Is keyed by the row. */
+        final ConcurrentMap<Object, Object> values = new ConcurrentHashMap<>();
+
+        /** When each load by hand that is in flight began. */
+        final Map<Integer, Long> misses = new HashMap<>();
 
         /** When the instance last declared a member dead, which ends every excuse for that member's earlier changes. */
         final Map<Origin, Long> deaths = new HashMap<>();
 
         final SharedCaches registry;
-        final SharedCache<String> shared;
+        final SharedCache<Object> shared;
+        final org.springframework.cache.Cache direct;
 
         Cache(Instance instance) {
-            clear();
             registry = new SharedCaches(instance.node, instance.scheduler);
-            shared = registry.registerTracked(
-                    "prices", Codecs.utf8(), key -> values[Integer.parseInt(key)] = ABSENT, this::clear);
+            SimulatedSpringCache spring = SimulatedSpringCache.of(
+                    new ConcurrentMapCache("prices", values, false), registry, instance.scheduler);
+            shared = spring.shared();
+            direct = spring.direct();
         }
 
-        void clear() {
-            Arrays.fill(values, ABSENT);
+        int valueOf(int row) {
+            return (Integer) values.getOrDefault(row, ABSENT);
         }
 
         boolean isOlder(int row, int value) {
-            return values[row] != ABSENT && values[row] < value;
+            return valueOf(row) != ABSENT && valueOf(row) < value;
         }
     }
 
@@ -139,8 +149,7 @@ final class SpringCacheWorkload extends ReadLeaseWorkload {
     private Change change(Instance writer, SimulationRandom random) {
         Cache cache = caches.get(writer);
         int row = random.nextInt(random.nextBoolean() ? HOT_ROWS : ROWS);
-        String key = Integer.toString(row);
-        SharedCache.Load<String> load = cache.shared.beginLoad();
+        SharedCache.Load<Object> load = cache.shared.beginLoad();
         Change change = new Change(
                 writer,
                 now(),
@@ -151,10 +160,12 @@ final class SpringCacheWorkload extends ReadLeaseWorkload {
         int value = rows.get(row).size();
         if (random.nextInt(200) == 0) {
             cache.shared.clear();
+        } else if (isByHand(row) && !cache.misses.containsKey(row)) { // else the put would answer that miss
+            cache.direct.put(row, value);
         } else if (random.nextInt(3) == 0) {
-            load.replace(key, () -> cache.values[row] = value);
+            load.replace(row, () -> cache.values.put(row, value));
         } else {
-            cache.shared.evict(key);
+            cache.shared.evict(row);
         }
         if (random.nextInt(8) == 0) {
             sendEvent(cache.registry.evictionMark(), row, value, random);
@@ -187,7 +198,7 @@ final class SpringCacheWorkload extends ReadLeaseWorkload {
         Optional<Change> missed = IntStream.range(0, ROWS)
                 .filter(row -> cache.isOlder(row, rows.get(row).size()))
                 .mapToObj(row ->
-                        rows.get(row).subList(cache.values[row], rows.get(row).size()))
+                        rows.get(row).subList(cache.valueOf(row), rows.get(row).size()))
                 .flatMap(List::stream)
                 .filter(change -> change.hasReturned || !change.writer.isRunning())
                 .min(Comparator.comparing(change -> isOnItsWay(reader, change)));
@@ -204,18 +215,41 @@ final class SpringCacheWorkload extends ReadLeaseWorkload {
     }
 
     private void loadMissing(Instance reader, Cache cache, SimulationRandom random) {
-        SharedCache.Load<String> load = cache.shared.beginLoad();
+        SharedCache.Load<Object> load = cache.shared.beginLoad();
         List<Runnable> stores = IntStream.range(0, ROWS)
-                .filter(row -> cache.values[row] == ABSENT)
+                .filter(row -> cache.valueOf(row) == ABSENT && !cache.misses.containsKey(row))
                 .<Runnable>mapToObj(row -> {
                     int value = rows.get(row).size();
-                    return () -> load.store(Integer.toString(row), () -> cache.values[row] = value);
+                    return isByHand(row)
+                            ? loadByHand(reader, row, value)
+                            : () -> load.store(row, () -> cache.values.put(row, value));
                 })
                 .toList();
         if (!stores.isEmpty()) {
             reader.delay(random.nextInt(random.nextInt(4) == 0 ? 1_000 : 30))
                     .subscribe(loaded -> stores.forEach(Runnable::run), run::fail);
         }
+    }
+
+    private static boolean isByHand(int row) {
+        return row % 3 == 0;
+    }
+
+    /** Misses, and returns the put. */
+    private Runnable loadByHand(Instance reader, int row, int value) {
+        Cache cache = caches.get(reader);
+        cache.direct.get(row);
+        cache.misses.put(row, now());
+        return () -> {
+            long began = cache.misses.remove(row);
+            String before = cache.registry.evictionMark();
+            cache.direct.put(row, value);
+            audit.check(
+                    "a put that answers a miss evicts nothing",
+                    cache.registry.evictionMark().equals(before),
+                    () -> reader + " at " + now() + " after its miss at " + began,
+                    unless("the load took over a minute", () -> now() - began >= 60_000));
+        };
     }
 
     /** A writer sends the eviction or a gap. If it ends out of reach, the reader clears at its death and the next join. */

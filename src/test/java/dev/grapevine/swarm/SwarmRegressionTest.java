@@ -334,6 +334,11 @@ class SwarmRegressionTest {
                 .fault(SCALE_OUT, 12000, 3000, 0));
     }
 
+    @Test
+    void aReplacementEvictsWhatItsPredecessorCommittedAfterItsStop() {
+        verify(plan(1L, 3, Feature.HIBERNATE_CACHE).fault(STOP, 10000, 5000, 2).fault(STOP, 50000, 1000, 1));
+    }
+
     private static void verify(Plan plan) {
         assertThat(new SwarmRun(plan).execute().audit.violations).isEmpty();
     }

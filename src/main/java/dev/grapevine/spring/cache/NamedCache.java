@@ -34,6 +34,9 @@ final class NamedCache {
     /** Stands for all keys. */
     static final Object ALL = new Object();
 
+    /** A cache may wrap another decorated one, and both then see a miss and its put. A wrapper may be new at each call. */
+    private record LayerKey(Class<?> layer, Object key) {}
+
     private final String name;
     private final SpringKeys keys = new SpringKeys();
     private final LocalCaches local;
@@ -108,19 +111,19 @@ final class NamedCache {
         keys.learn(key);
     }
 
-    void missed(Object key, Load<Object> load) {
+    void missed(Cache target, Object key, Load<Object> load) {
         misses.missed(key, load, clock.getAsLong());
-        puts.missed(key, caller(), clock.getAsLong());
+        puts.missed(new LayerKey(target.getClass(), key), caller(), clock.getAsLong());
     }
 
     /** Notes that this thread loads a key without a direct put, which its misses therefore no longer await. */
-    void loadsWithoutPut(Object key) {
-        puts.withdraw(key, caller());
+    void loadsWithoutPut(Cache target, Object key) {
+        puts.withdraw(new LayerKey(target.getClass(), key), caller());
     }
 
     /** Pairs a direct put with the misses before it. */
-    PutClassifier.Kind classifyPut(Object key) {
-        PutClassifier.Kind kind = puts.classify(key, caller(), clock.getAsLong());
+    PutClassifier.Kind classifyPut(Cache target, Object key) {
+        PutClassifier.Kind kind = puts.classify(new LayerKey(target.getClass(), key), caller(), clock.getAsLong());
         return isWarmingUp.getAsBoolean() ? PutClassifier.Kind.LOAD : kind;
     }
 

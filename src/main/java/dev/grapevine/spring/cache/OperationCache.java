@@ -40,7 +40,7 @@ final class OperationCache extends SharedCacheDecorator {
     void lookedUp(Object key, Load<Object> began, boolean hit) {
         load = began;
         if (!hit) {
-            named.loadsWithoutPut(key);
+            named.loadsWithoutPut(target, key);
         }
     }
 

@@ -39,7 +39,7 @@ class SharedCacheDecorator implements Cache {
     /** Called after each read that leaves the load to the caller. */
     void lookedUp(Object key, Load<Object> load, boolean hit) {
         if (!hit) {
-            named.missed(key, load);
+            named.missed(target, key, load);
         }
     }
 
@@ -103,7 +103,10 @@ class SharedCacheDecorator implements Cache {
             load.set(beginLoad(key));
             return loader.call();
         });
-        discardIfStale(key, load.get());
+        if (load.get() != null) {
+            named.loadsWithoutPut(target, key); // the loader ran on another thread
+            discardIfStale(key, load.get());
+        }
         return value;
     }
 
@@ -208,7 +211,7 @@ class SharedCacheDecorator implements Cache {
 
     private Load<Object> beginLoad(Object key) {
         named.learn(key);
-        named.loadsWithoutPut(key);
+        named.loadsWithoutPut(target, key);
         return named.shared().beginLoad();
     }
 
@@ -221,7 +224,7 @@ class SharedCacheDecorator implements Cache {
     @Override
     public void put(Object key, @Nullable Object value) {
         // Also within another decorated cache, whose miss this one has seen too.
-        PutClassifier.Kind kind = named.classifyPut(key);
+        PutClassifier.Kind kind = named.classifyPut(target, key);
         if (!named.isRegistered() || named.local().isWriting()) {
             named.learn(key);
             target.put(key, value);
@@ -241,7 +244,7 @@ class SharedCacheDecorator implements Cache {
     @Override
     public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
         named.learn(key);
-        named.classifyPut(key); // it may answer a miss, but replaces no value and so is never a write
+        named.classifyPut(target, key); // it may answer a miss, but replaces no value and so is never a write
         Load<Object> load = named.isRegistered() && !named.local().isWriting() ? named.loadOf(key) : null;
         ValueWrapper present = target.putIfAbsent(key, value);
         if (present == null) {

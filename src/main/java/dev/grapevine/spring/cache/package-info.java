@@ -12,6 +12,12 @@
  * own keys have had. For another type it has nothing to evict; if it cannot list its keys, as with JCache, it clears
  * the cache.
  *
+ * <p><b>Direct puts.</b> {@code Cache.put} evicts its key elsewhere, whatever the value, unless it answers a miss or
+ * precedes the first {@code ReadinessState.ACCEPTING_TRAFFIC}. A context without {@code SpringApplication} is ready once
+ * it is refreshed. One put answers each miss, within a minute; one thread's repeated misses need only its one put. After
+ * the first put, the misses of overlapping loads lapse within 2 s, or later for a key that has proved slower. A write that
+ * may have raced with such a load evicts the key here too.
+ *
  * <p><b>Loads in flight.</b> A load that began before an eviction is not cached.
  *
  * <ul>

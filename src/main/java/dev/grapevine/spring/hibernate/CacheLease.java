@@ -139,8 +139,7 @@ final class CacheLease {
 
     private Map<Origin, Member> others(Stream<Member> members) {
         Map<Origin, Member> peers = new TreeMap<>();
-        members.filter(member ->
-                        !isSimulated && !member.id().equals(node.self().id()))
+        members.filter(member -> !isSimulated && !member.id().equals(node.self().id()))
                 .forEach(member -> peers.put(member.origin(), member));
         return peers;
     }
@@ -230,7 +229,8 @@ final class CacheLease {
                     tracker.writers.locked(peer, reply.locks(), tracker.nanos());
                     tracker.writers.caches(peer, reply.roles());
                     reply.departures().stream()
-                            .filter(departure -> !departure.origin().equals(node.self().origin()))
+                            .filter(departure ->
+                                    !departure.origin().equals(node.self().origin()))
                             .forEach(departure -> tracker.writers.departed(departure, reply.roles(), tracker.nanos()));
                     if (reply.lease() == 0) {
                         report(peer.name() + " sees other members, or finds this one too slow");

@@ -25,7 +25,8 @@ final class WriterTable {
     static final long DEPARTURE_NANOS = Duration.ofSeconds(30).toNanos();
 
     /** Ends early, because a report that reached a peer after its own removal of the writer would clear its cache again. */
-    private static final long REPORT_NANOS = DEPARTURE_NANOS - Duration.ofSeconds(1).toNanos();
+    private static final long REPORT_NANOS =
+            DEPARTURE_NANOS - Duration.ofSeconds(1).toNanos();
 
     private static final int MAX_REPORTED = 256;
 
@@ -115,7 +116,8 @@ final class WriterTable {
      * @param linked the peers that still run, whether or not they have the cache
      * @param isLeased whether the last term still runs, so that no writer has gone on without this instance
      */
-    synchronized void update(Set<Origin> members, Map<Origin, Member> asked, Map<Origin, Member> linked, boolean isLeased, long now) {
+    synchronized void update(
+            Set<Origin> members, Map<Origin, Member> asked, Map<Origin, Member> linked, boolean isLeased, long now) {
         asked.values().forEach(this::of);
         linked.forEach((origin, peer) -> writers.computeIfAbsent(origin, first -> new Writer(peer.name(), false)));
         for (Origin origin : List.copyOf(writers.keySet())) {

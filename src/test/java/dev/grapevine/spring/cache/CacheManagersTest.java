@@ -115,7 +115,7 @@ class CacheManagersTest {
     @Tag("full")
     void evictionsByHandReachTheOtherApplicationAndDoNotEcho(Class<?> setup) {
         try (CachingApplications applications = new CachingApplications(App.class, setup)) {
-            cache(applications.there).put("rice", 1);
+            cache(applications.there).putIfAbsent("rice", 1);
             applications.flush();
             assertThat(cache(applications.there).get("rice")).isNotNull();
 
@@ -125,13 +125,37 @@ class CacheManagersTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(classes = {TransactionAware.class, Composite.class, CacheBeans.class, Decorating.class})
+    @Tag("full")
+    void aDirectPutEvictsElsewhereUnlessItAnswersAMiss(Class<?> setup) {
+        try (CachingApplications applications = new CachingApplications(App.class, setup)) {
+            Cache here = cache(applications.here);
+            cache(applications.there).putIfAbsent("tea", 1);
+            cache(applications.there).putIfAbsent("rice", 1);
+            new TransactionTemplate(new SpringCachesTest.NoDatabase()).executeWithoutResult(status -> {
+                assertThat(here.get("tea")).isNull();
+                cache(applications.here).put("tea", 1);
+                applications.here.getBean(Prices.class).find("rice", () -> 1);
+            });
+            applications.flush();
+            assertThat(cache(applications.there).get("tea")).isNotNull();
+            assertThat(cache(applications.there).get("rice")).isNotNull();
+
+            here.put("tea", 2);
+
+            CachingApplications.await(() -> cache(applications.there).get("tea") == null);
+            assertThat(here.get("tea", Integer.class)).isEqualTo(2);
+        }
+    }
+
     @Test
     void aResetIsSentEachTimeAndACacheThatWasDroppedIsStillEvicted() {
         try (CachingApplications applications = new CachingApplications(App.class, LazyManager.class)) {
             Cache held = cache(applications.there);
             applications.there.getBean(CacheManager.class).resetCaches();
             for (int i = 0; i < 2; i++) {
-                held.put("tea", 1);
+                held.putIfAbsent("tea", 1);
                 applications.delivered(applications.here.getBean(CacheManager.class)::resetCaches);
                 assertThat(((CaffeineCache) held).getNativeCache().asMap()).isEmpty();
             }
@@ -240,7 +264,7 @@ class CacheManagersTest {
     void namedCachesKeepTheirClassAndACacheBeanEvictsEverywhere() {
         try (CachingApplications applications = new CachingApplications(App.class, CacheBeans.class)) {
             CaffeineCache there = (CaffeineCache) cache(applications.there);
-            there.put("tea", 1);
+            there.putIfAbsent("tea", 1);
             assertThat(there.getName()).isEqualTo("prices");
             assertThat(there.getNativeCache().asMap()).containsOnlyKeys("tea");
 

@@ -62,7 +62,7 @@ final class CachingApplications implements AutoCloseable {
     /** Waits until the other application has applied all evictions that were sent so far, which arrive in order. None may be a clear. */
     void flush() {
         String marker = "marker " + markers++;
-        cache(there).put(marker, 0);
+        cache(there).putIfAbsent(marker, 0);
         cache(here).evict(marker);
         await(() -> cache(there).get(marker) == null);
     }

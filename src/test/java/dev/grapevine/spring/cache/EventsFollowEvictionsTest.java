@@ -201,7 +201,7 @@ class EventsFollowEvictionsTest {
         for (int i = 0; i < 2; i++) {
             applications.flush();
             String marker = "reply " + i;
-            cache(applications.here).put(marker, 0);
+            cache(applications.here).putIfAbsent(marker, 0);
             cache(applications.there).evict(marker);
             CachingApplications.await(() -> cache(applications.here).get(marker) == null);
         }

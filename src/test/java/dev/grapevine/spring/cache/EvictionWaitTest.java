@@ -8,6 +8,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.codec.Codecs;
 import io.r2dbc.spi.ConnectionFactories;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -164,6 +165,10 @@ class EvictionWaitTest {
                         caches.resetCaches();
                         return ServerResponse.ok().bodyValue("done");
                     })
+                    .POST("/put", request -> {
+                        Objects.requireNonNull(caches.getCache("prices")).put("tea", 1);
+                        return ServerResponse.ok().bodyValue("done");
+                    })
                     .POST("/stream", request -> ServerResponse.ok()
                             .body(
                                     Flux.just("a", "b")
@@ -286,6 +291,7 @@ class EvictionWaitTest {
                 "servlet",
                 "/void",
                 "/direct",
+                "/put",
                 "/async",
                 "/during-sweep",
                 "/stream"

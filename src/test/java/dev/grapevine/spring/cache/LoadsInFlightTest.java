@@ -237,7 +237,7 @@ class LoadsInFlightTest {
                 i -> List.of("tea", i),
                 i -> new Query(List.of(new ItemId(i)), LocalDate.EPOCH));
         Cache other = cache(applications.there);
-        kinds.forEach(key -> IntStream.range(0, 2).forEach(i -> other.put(key.apply(i), i)));
+        kinds.forEach(key -> IntStream.range(0, 2).forEach(i -> other.putIfAbsent(key.apply(i), i)));
         ((CaffeineCache) other).getNativeCache().put(new Preloaded(0), 0);
 
         applications.delivered(() -> here.evict(new Preloaded(0)));

@@ -140,7 +140,7 @@ class SpringCachesTest {
     @Tag("full")
     void everyWayToEvictReachesTheOtherApplication(Way way) {
         start();
-        cache(there).get("apple", () -> "old");
+        cache(there).putIfAbsent("apple", "old");
         andHeard(way.change);
         await(() -> cache(there).get("apple") == null);
         assertSentOnce();
@@ -176,7 +176,7 @@ class SpringCachesTest {
     @Tag("ci")
     void aKeyThatIsNotSentClearsTheCacheOfTheOther() {
         start();
-        cache(there).put("apple", "old");
+        cache(there).putIfAbsent("apple", "old");
         andHeard(prices -> prices.evictOther(new Object()));
         await(() -> cache(there).get("apple") == null);
         assertThat(count(here, Event.FAILED)).isEqualTo(1);
@@ -205,7 +205,7 @@ class SpringCachesTest {
     @Tag("ci")
     void aRollbackEvictsOnAllInstances() {
         start();
-        cache(there).put("apple", "old");
+        cache(there).putIfAbsent("apple", "old");
         TransactionTemplate transaction = new TransactionTemplate(here.getBean(NoDatabase.class));
         transaction.executeWithoutResult(status -> {
             here.getBean(Prices.class).put("apple");
@@ -220,7 +220,7 @@ class SpringCachesTest {
     void aContextThatWasStoppedAndStartedFollowsTheOthersAgain() {
         start();
         there.stop();
-        cache(there).put("apple", "old");
+        cache(there).putIfAbsent("apple", "old");
         here.getBean(Prices.class).evict("apple");
         there.start();
         await(() -> cache(there).get("apple") == null);

@@ -1,0 +1,97 @@
+package dev.grapevine.spring.cache;
+
+import static dev.grapevine.spring.cache.PutClassifier.Kind.CONTESTED;
+import static dev.grapevine.spring.cache.PutClassifier.Kind.LOAD;
+import static dev.grapevine.spring.cache.PutClassifier.Kind.WRITE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.spring.cache.PutClassifier.Kind;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+@NullMarked
+class PutClassifierTest {
+
+    private static final long SECOND = 1_000_000_000;
+
+    private final PutClassifier puts = new PutClassifier();
+
+    private void miss(@Nullable String caller, long second) {
+        puts.missed("tea", caller, second * SECOND);
+    }
+
+    private Kind put(@Nullable String caller, long second) {
+        return puts.classify("tea", caller, second * SECOND);
+    }
+
+    @Test
+    void onlyThePutThatFollowsAMissIsALoad() {
+        assertThat(put("a", 0)).isEqualTo(WRITE);
+        miss("a", 0);
+        assertThat(put("a", 59)).isEqualTo(LOAD);
+        assertThat(put("a", 59)).isEqualTo(WRITE);
+    }
+
+    @Test
+    void aMissWithoutAPutLapsesAfterAMinute() {
+        miss("a", 0);
+        assertThat(put("a", 61)).isEqualTo(WRITE);
+    }
+
+    @Test
+    void onePutAnswersBothMissesOfDoubleCheckedLocking() {
+        miss("a", 0);
+        miss("a", 0);
+        assertThat(put("a", 0)).isEqualTo(LOAD);
+        assertThat(put("a", 0)).isEqualTo(WRITE);
+    }
+
+    @Test
+    void eachOfSeveralAsynchronousLoadsAnswersAMiss() {
+        miss("a", 0);
+        miss("a", 0);
+        assertThat(put("b", 1)).isEqualTo(LOAD);
+        assertThat(put("b", 2)).isEqualTo(LOAD);
+        assertThat(put("b", 4)).isEqualTo(WRITE);
+    }
+
+    @Test
+    void theMissesOfAKeyThatDidNotExistHideNoLaterWrite() {
+        IntStream.range(0, 50).forEach(second -> miss(null, second));
+        assertThat(put(null, 50)).isEqualTo(LOAD);
+        assertThat(put(null, 53)).isEqualTo(WRITE);
+        assertThat(put(null, 53)).isEqualTo(WRITE);
+    }
+
+    @Test
+    void aWriteThatTakesTheMissOfALoadContestsThePutOfThatLoad() {
+        miss("reader", 0);
+        assertThat(put("writer", 1)).isEqualTo(LOAD);
+        assertThat(put("reader", 30)).isEqualTo(CONTESTED);
+
+        miss(null, 40);
+        assertThat(put(null, 40)).isEqualTo(LOAD);
+        assertThat(put(null, 41)).isEqualTo(CONTESTED);
+    }
+
+    @Test
+    void aCallerWithdrawsOnlyItsOwnMisses() {
+        miss("a", 0);
+        puts.withdraw("tea", "b");
+        puts.withdraw("tea", null);
+        assertThat(put("a", 0)).isEqualTo(LOAD);
+
+        miss("a", 0);
+        puts.withdraw("tea", "a");
+        assertThat(put("a", 0)).isEqualTo(WRITE);
+    }
+
+    @Test
+    void onlyTheLatestKeysAreKept() {
+        IntStream.rangeClosed(0, 10_000).forEach(key -> puts.missed(key, null, 0));
+        assertThat(puts.classify(0, null, 0)).isEqualTo(WRITE);
+        assertThat(puts.classify(1, null, 0)).isEqualTo(LOAD);
+    }
+}
