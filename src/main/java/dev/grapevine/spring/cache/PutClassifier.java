@@ -83,12 +83,12 @@ final class PutClassifier {
         if (open == null || now - open.lastAt > MAX_LOAD_NANOS) {
             return Kind.WRITE;
         }
-        boolean isOwn = open.areAllBy(caller);
-        if (isOwn) {
+        if (open.areAllBy(caller)) {
             misses.remove(key);
+            return open.lapseAt == null ? Kind.LOAD : Kind.CONTESTED;
         }
         if (open.unanswered == 0) {
-            return isOwn || !open.hasLapsed(now) ? Kind.CONTESTED : Kind.WRITE;
+            return open.hasLapsed(now) ? Kind.WRITE : Kind.CONTESTED;
         }
         if (open.hasLapsed(now)) {
             open.isSlow = true;

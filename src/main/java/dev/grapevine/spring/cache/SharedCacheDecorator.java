@@ -223,7 +223,7 @@ class SharedCacheDecorator implements Cache {
 
     @Override
     public void put(Object key, @Nullable Object value) {
-        // Also within another decorated cache, whose miss this one has seen too.
+        // First, since a put from an enclosing decorator also answers the miss that it passed on.
         PutClassifier.Kind kind = named.classifyPut(target, key);
         if (!named.isRegistered() || named.local().isWriting()) {
             named.learn(key);

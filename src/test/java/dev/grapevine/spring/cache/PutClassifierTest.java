@@ -68,6 +68,7 @@ class PutClassifierTest {
     @Test
     void aWriteThatTakesTheMissOfALoadContestsThePutOfThatLoad() {
         miss("reader", 0);
+        miss("reader", 0);
         assertThat(put("writer", 1)).isEqualTo(LOAD);
         assertThat(put("reader", 30)).isEqualTo(CONTESTED);
 
