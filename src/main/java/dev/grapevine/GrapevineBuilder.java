@@ -105,7 +105,7 @@ public final class GrapevineBuilder {
     private @Nullable Duration drainTimeout;
     private Duration lastCopyTimeout = DEFAULT_LAST_COPY_TIMEOUT;
     private @Nullable Disk disk;
-    private SyncPolicy sync = SyncPolicy.EVERY_SECOND;
+    private SyncPolicy sync = SyncPolicy.CONFIRMED;
     private boolean daemon;
     private @Nullable Transport transport;
     private @Nullable Environment environment;
@@ -498,7 +498,7 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Stores the replicated state on disk with {@link SyncPolicy#EVERY_SECOND}, so that it survives the end of all
+     * Stores the replicated state on disk with {@link SyncPolicy#CONFIRMED}, so that it survives the end of all
      * members. By default it is held only in memory.
      *
      * <p>{@link Grapevine#bind()} loads all data types except presence, and fails with a
@@ -521,7 +521,7 @@ public final class GrapevineBuilder {
      * @return this builder
      */
     public GrapevineBuilder storage(Path directory) {
-        return storage(directory, SyncPolicy.EVERY_SECOND);
+        return storage(directory, SyncPolicy.CONFIRMED);
     }
 
     /**

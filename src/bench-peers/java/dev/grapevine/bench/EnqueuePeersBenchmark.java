@@ -5,7 +5,7 @@ package dev.grapevine.bench;
  *
  * <p>The manual's results use {@code --parts jobs --warmups 45 --rounds 7}. A turn ends when every job is confirmed and
  * has run. The sender has 256 unconfirmed jobs in flight, but {@code enqueueAll} chooses its own window. With storage,
- * Grapevine syncs the disk once a second. RabbitMQ 4.2 runs as one node.
+ * Grapevine confirms a job when it is on two disks. RabbitMQ 4.2 runs as one node.
  */
 public final class EnqueuePeersBenchmark {
 

@@ -49,8 +49,7 @@ public final class InternalNames {
                     "vertx.consumers" -> EnumSet.of(INTERNAL, ESSENTIAL);
             case "grapevine.horizons" -> EnumSet.of(INTERNAL, ESSENTIAL, BOOKKEEPING);
             case "grapevine.leases" -> EnumSet.of(INTERNAL, ESSENTIAL, CONFIRMS_WITHOUT_DISK, BOOKKEEPING);
-            case "grapevine.once" -> EnumSet.of(INTERNAL, CONFIRMS_WITHOUT_DISK);
-            case "grapevine.schedules" -> EnumSet.of(INTERNAL, CONFIRMS_WITHOUT_DISK, BOOKKEEPING);
+            case "grapevine.schedules" -> EnumSet.of(INTERNAL, BOOKKEEPING);
             case "vertx.updates" -> EnumSet.of(INTERNAL);
             default -> store.startsWith("grapevine.") ? EnumSet.of(INTERNAL) : Set.of();
         };

@@ -21,7 +21,7 @@ public enum Trait {
     /** The cluster depends on the store, which is therefore not listed, dropped or refused a write. */
     ESSENTIAL,
 
-    /** A member whose disk has failed answers queries about the store from memory, without a vote. */
+    /** Its calls request no sync, and a member that syncs every write answers them from memory once its disk has failed. */
     CONFIRMS_WITHOUT_DISK,
 
     /** The store holds nothing that the application wrote, so what a leave cannot hand over is not reported as lost. */

@@ -114,7 +114,8 @@ public interface Leases {
      *
      * @param name the name, such as an idempotency key
      * @param duration how long later callers get false, measured by the members' wall clocks; at least 1 ms
-     * @return whether this caller is the first. It fails with {@link LeaseUnavailableException} if that is unknown
+     * @return whether this caller is the first. It fails with {@link LeaseUnavailableException} if that is unknown,
+     *     and with {@link dev.grapevine.storage.StorageException} if too few disks can store the name
      */
     Mono<Boolean> once(String name, Duration duration);
 

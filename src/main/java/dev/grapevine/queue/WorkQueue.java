@@ -77,15 +77,15 @@ public interface WorkQueue<T> {
      *
      * <p>Cancelling the subscription does not withdraw the job; {@link #cancel} does.
      *
-     * <p>With storage, the call waits until the job is in the log, and fails if that takes a minute. If this member's
-     * disk has failed, another member must log the job within 3 to 6 s. Otherwise the call fails, and later jobs are
-     * refused until a disk works again. Under the sync policy {@code ALWAYS}, this member's own disk must work.
+     * <p>With storage, the call waits until the job is on two disks, or on one if this member is alone, and fails if that
+     * takes a minute. After a failure, later jobs are refused until enough disks work again. Under the sync policy
+     * {@code ALWAYS}, one of them must be this member's. Under {@code EVERY_SECOND} and {@code NEVER}, one log suffices.
      *
      * @param job the job
      * @return a {@code Mono} that emits the job's id once a second member has the job, or this one if it is alone. It
      *     fails with {@link BacklogFullException} if the queue is full, with {@link IllegalArgumentException} if the job
-     *     is too large or cannot be encoded, with {@link dev.grapevine.storage.StorageException} if this member has
-     *     storage and no member's disk can take the job, and with {@link IllegalStateException} if the node is not bound
+     *     is too large or cannot be encoded, with {@link dev.grapevine.storage.StorageException} if too few disks
+     *     can take the job, and with {@link IllegalStateException} if the node is not bound
      *     or has stopped. After a {@link dev.grapevine.replicated.NotConfirmedException}, or a
      *     {@code StorageException} that says so, the job may still run
      */

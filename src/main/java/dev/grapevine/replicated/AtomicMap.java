@@ -15,6 +15,9 @@ import reactor.core.publisher.Mono;
  * A write that would exceed the memory budget fails with a {@link StateFullException}, and a call that needs a value
  * which cannot be decoded with an {@link UnreadableEntryException}. Neither changes the key.
  *
+ * <p>With storage, a call that too few disks can store fails with a {@link dev.grapevine.storage.StorageException}, whose
+ * cause is the {@code AtomicCallException}.
+ *
  * <p>With JSON, {@code update} and {@code compareAndSet} {@linkplain dev.grapevine.codec.JsonCodec#encodeUpdate keep the stored fields}
  * that this version of the application does not know. {@code put} replaces everything.
  *

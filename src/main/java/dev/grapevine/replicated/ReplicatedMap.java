@@ -272,8 +272,8 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @param limit the timeout
      * @return a {@code Mono} that writes on subscription. It fails with {@link NotConfirmedException} on timeout, in
      *     which case the write stays in effect and still replicates. It also fails like {@link #put(Object, Object)},
-     *     and with {@link IllegalStateException} if the node is not bound yet, or if a majority is requested without an
-     *     expected cluster size
+     *     with {@link dev.grapevine.storage.StorageException} if too few disks can store it, and with
+     *     {@link IllegalStateException} if the node is not bound yet
      */
     Mono<Void> put(K key, V value, Replicas replicas, Duration limit);
 

@@ -310,7 +310,7 @@ public record GrapevineProperties(
      *
      * @param path Directory in which this instance stores the replicated state; created if necessary. A relative path
      *     is resolved against the working directory. If unset or empty, the state is held only in memory.
-     * @param sync When writes are forced to disk: every-second, always or never. Defaults to every-second.
+     * @param sync When writes are forced to disk: confirmed, every-second, always or never. Defaults to confirmed.
      */
     public record Storage(@Nullable String path, @Nullable String sync) {}
 

@@ -59,12 +59,13 @@ final class StorageConfigurer {
     /** Also accepts the values of Redis's appendfsync. YAML reads its "no" as false. */
     private static SyncPolicy policy(String sync) {
         return switch (sync.toLowerCase(Locale.ROOT).replaceAll("[-_]", "")) {
-            case "", "everysecond", "everysec" -> SyncPolicy.EVERY_SECOND;
+            case "", "confirmed" -> SyncPolicy.CONFIRMED;
+            case "everysecond", "everysec" -> SyncPolicy.EVERY_SECOND;
             case "always" -> SyncPolicy.ALWAYS;
             case "never", "no", "false" -> SyncPolicy.NEVER;
             default ->
                 throw new InvalidConfigurationPropertyValueException(
-                        SYNC, sync, "It must be every-second, always or never.");
+                        SYNC, sync, "It must be confirmed, every-second, always or never.");
         };
     }
 }

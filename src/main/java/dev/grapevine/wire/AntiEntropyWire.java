@@ -16,6 +16,7 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.StateOffer;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StateRequest;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreSummary;
+import dev.grapevine.protocol.frame.Durability;
 import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.frame.StoreList;
 import java.util.Arrays;
@@ -33,6 +34,8 @@ final class AntiEntropyWire {
 
     /** A block with a name and a count. */
     private static final int MIN_HELD_BYTES = 3 + 2 + 1;
+
+    private static final Durability[] DURABILITIES = Durability.values();
 
     private AntiEntropyWire() {}
 
@@ -57,6 +60,9 @@ final class AntiEntropyWire {
             }
             if (query.view() != 0) {
                 out.writeLong(query.view());
+            }
+            if (query.needsDisk()) {
+                out.writeBoolean(true); // shorter than the longs, so they may be absent
             }
         } else if (frame instanceof Applied applied) {
             writeApplied(out, applied);
@@ -212,7 +218,8 @@ final class AntiEntropyWire {
         long number = in.readVarint("number");
         in.readInt(0, "reserved flag");
         long census = in.remaining() < Long.BYTES ? 0 : in.readLong("census");
-        return new AppliedQuery(store, number, census, in.remaining() < Long.BYTES ? 0 : in.readLong("view"));
+        long view = in.remaining() < Long.BYTES ? 0 : in.readLong("view");
+        return new AppliedQuery(store, number, census, view, in.remaining() > 0 && in.readBoolean("needs disk"));
     }
 
     static Applied readApplied(WireReader in, boolean recovering) {
@@ -222,18 +229,24 @@ final class AntiEntropyWire {
         boolean knowsOnlyVoters = in.remaining() > 0 && in.readBoolean("knows only voters");
         boolean isTwinEmpty = in.remaining() > 0 && in.readBoolean("twin is empty");
         boolean isLeased = in.remaining() > 0 && in.readBoolean("leased");
-        return new Applied(store, number, context, recovering, knowsOnlyVoters, isTwinEmpty, isLeased);
+        Durability durability =
+                DURABILITIES[in.remaining() > 0 ? in.readInt(DURABILITIES.length - 1, "durability") : 0];
+        return new Applied(store, number, context, recovering, knowsOnlyVoters, isTwinEmpty, isLeased, durability);
     }
 
     private static void writeApplied(WireWriter out, Applied applied) {
         out.writeVarint(applied.number(), "number");
         ContextWire.write(out, applied.context());
-        if (applied.knowsOnlyVoters() || applied.isTwinEmpty() || applied.isLeased()) {
+        boolean hasDurability = applied.durability() != Durability.UNREPORTED;
+        if (applied.knowsOnlyVoters() || applied.isTwinEmpty() || applied.isLeased() || hasDurability) {
             ContextWire.write(out, applied.context().forgotten());
             out.writeBoolean(applied.knowsOnlyVoters());
             out.writeBoolean(applied.isTwinEmpty());
-            if (applied.isLeased()) {
-                out.writeBoolean(true);
+            if (applied.isLeased() || hasDurability) {
+                out.writeBoolean(applied.isLeased());
+            }
+            if (hasDurability) {
+                out.writeVarint(applied.durability().ordinal(), "durability");
             }
         } else {
             ContextWire.writeForgotten(out, applied.context());

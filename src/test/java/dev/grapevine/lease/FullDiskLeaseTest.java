@@ -40,24 +40,25 @@ class FullDiskLeaseTest {
     }
 
     @Test
-    void theOthersTakeLocksAndNamesUnderAll() {
+    void theOthersTakeLocksUnderAllButNoNames() {
         SimulatedCluster cluster = start(SimulatedCluster.builder().members(3));
 
         assertThat(cluster.await(leases(cluster, 1).tryRun("lock", lease -> Mono.empty()), ofSeconds(1)))
                 .isTrue();
-        assertThat(cluster.await(leases(cluster, 1).once("name", ofHours(1)), ofSeconds(1)))
-                .isTrue();
-        assertThat(cluster.await(leases(cluster, 2).once("name", ofHours(1)), ofSeconds(1)))
+        assertThat(succeeds(cluster, leases(cluster, 1).once("name", ofHours(1))))
                 .isFalse();
+        assertThat(cluster.await(cluster.node(1).leases().once("other", ofHours(1)), ofSeconds(1)))
+                .isTrue();
     }
 
     @Test
-    void aScheduleKeepsRunningUnderAll() {
+    void aScheduleKeepsRunningUnderAMajority() {
         SimulatedCluster cluster = start(SimulatedCluster.builder().members(3));
         List<Instant> runs = new ArrayList<>();
 
         for (int member = 0; member < 3; member++) {
-            leases(cluster, member)
+            cluster.node(member)
+                    .leases()
                     .schedule(
                             "task",
                             Schedule.fixedRate(ofSeconds(10)),

@@ -54,7 +54,7 @@ final class DeploymentScenario {
                 .latency(Duration.ofMillis(1), upTo(20))
                 .replay(Seeds.replay("StateSimulationTest", seed));
         if (hasStorage) {
-            builder.storage(seed % 3 == 1 ? SyncPolicy.ALWAYS : SyncPolicy.EVERY_SECOND);
+            builder.storage(seed % 3 == 1 ? SyncPolicy.ALWAYS : SyncPolicy.CONFIRMED);
         }
         mode.apply(builder);
         this.cluster = OldCluster.startInSomeSeeds(builder, OldCluster.STATE_WORKLOAD);

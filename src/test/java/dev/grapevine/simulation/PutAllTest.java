@@ -171,7 +171,7 @@ class PutAllTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"EVERY_SECOND", "NEVER"})
+    @EnumSource(names = {"CONFIRMED", "EVERY_SECOND", "NEVER"})
     void underOtherPoliciesOnlyAFullQueueHoldsTheSource(SyncPolicy policy) {
         SimulatedCluster cluster = start(SimulatedCluster.builder().members(1).storage(policy));
         cluster.disk(0).stall(Duration.ofHours(1));

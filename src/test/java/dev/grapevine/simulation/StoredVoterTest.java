@@ -43,7 +43,7 @@ class StoredVoterTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"ALWAYS", "EVERY_SECOND"})
+    @EnumSource(names = {"ALWAYS", "CONFIRMED", "EVERY_SECOND"})
     void afterAPowerCutTwoOfThreeVoteOnlyIfTheySyncedEveryWrite(SyncPolicy sync) {
         CensusCluster at = start(3, sync);
         at.pass(Duration.ofMinutes(1));
@@ -285,7 +285,7 @@ class StoredVoterTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"ALWAYS", "EVERY_SECOND"})
+    @EnumSource(names = {"ALWAYS", "CONFIRMED", "EVERY_SECOND"})
     void aNewVolumeDoesNotWaitBesideAMajorityThatRestartedAfterAPowerCut(SyncPolicy sync) {
         CensusCluster at = start(3, sync);
         at.cluster.faults().cutAllPower();

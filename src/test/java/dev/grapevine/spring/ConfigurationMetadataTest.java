@@ -72,7 +72,7 @@ class ConfigurationMetadataTest {
     void theSyncPoliciesAreSuggested() throws IOException {
         JsonNode hint = metadata().at("/hints/0");
         assertThat(hint.get("name").asString()).isEqualTo("grapevine.storage.sync");
-        assertThat(hint.findValuesAsString("value")).containsExactly("every-second", "always", "never");
+        assertThat(hint.findValuesAsString("value")).containsExactly("confirmed", "every-second", "always", "never");
     }
 
     private static String defaultOf(String name) throws IOException {

@@ -50,7 +50,7 @@ class StoragePropertiesTest {
     @Test
     void theStateSurvivesTheApplication() {
         try (ConfigurableApplicationContext first = run(PATH + directory)) {
-            assertThat(storage(first).sync()).isEqualTo(SyncPolicy.EVERY_SECOND);
+            assertThat(storage(first).sync()).isEqualTo(SyncPolicy.CONFIRMED);
             flags(first).put("beta", "on").block(RealNodeTest.SOON);
         }
         try (ConfigurableApplicationContext second = run(PATH + '"' + directory + "\" ")) {
@@ -110,7 +110,8 @@ class StoragePropertiesTest {
         "every-second, EVERY_SECOND",
         "EVERY_SECOND, EVERY_SECOND",
         "everysec, EVERY_SECOND",
-        "'', EVERY_SECOND",
+        "'', CONFIRMED",
+        "confirmed, CONFIRMED",
         "Always, ALWAYS",
         "never, NEVER",
         "no, NEVER",
@@ -125,7 +126,7 @@ class StoragePropertiesTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             GRAPEVINE_STORAGE_SYNC=always           | Set 'grapevine.storage.path'
-            GRAPEVINE_STORAGE_SYNC=sometimes        | every-second, always or never
+            GRAPEVINE_STORAGE_SYNC=sometimes        | confirmed, every-second, always or never
             GRAPEVINE_STORAGE_PATH=${NO_SUCH}/state | The placeholder could not be resolved
             GRAPEVINE_STORAGE_PATH=~/state          | ${user.home}/data
             GRAPEVINE_STORAGE_PATH=file:state       | It must be a file system path

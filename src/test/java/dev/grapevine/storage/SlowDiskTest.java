@@ -43,7 +43,7 @@ class SlowDiskTest extends StoredNodes {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"EVERY_SECOND", "NEVER"})
+    @EnumSource(names = {"CONFIRMED", "EVERY_SECOND", "NEVER"})
     @Tag("full")
     void writersWaitForAStalledDiskWhileTopicsReadsAndPresenceGoOn(SyncPolicy sync) {
         Grapevine node = start(inMemory().storage(disk, sync));

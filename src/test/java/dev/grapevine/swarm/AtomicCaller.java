@@ -9,6 +9,7 @@ import dev.grapevine.replicated.AtomicMap;
 import dev.grapevine.replicated.AtomicMapOptions;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.simulation.SimulationRandom;
+import dev.grapevine.storage.StorageException;
 import dev.grapevine.swarm.AtomicKeyHistory.Call;
 import dev.grapevine.swarm.AtomicKeyHistory.Lifetime;
 import dev.grapevine.swarm.AtomicKeyHistory.Version;
@@ -215,7 +216,12 @@ final class AtomicCaller {
                     call.result = workload.isVoid(history) ? null : result;
                     workload.succeeded(call.caller, history, result.writes(), random);
                 })
-                .doOnError(AtomicCallException.class, this::failed)
+                .doOnError(error -> {
+                    Throwable failure = error instanceof StorageException ? error.getCause() : error;
+                    if (failure instanceof AtomicCallException ofCall) {
+                        failed(ofCall);
+                    }
+                })
                 .doFinally(signal -> call.endedAt = workload.now());
         workload.callMajority(
                 call.caller,
@@ -232,7 +238,7 @@ final class AtomicCaller {
                 workload.now() - call.start >= TIMEOUT || error.getCause() != null || !call.caller.makesCalls,
                 () -> key + ": the call of " + call.caller + " at " + call.start + " ended at " + workload.now() + ": "
                         + error,
-                run.voters.unlessRefoundedSince(history.createdAt));
+                run.voters.onDisk.unlessRefoundedSince(history.createdAt));
     }
 
     private @Nullable Version version(@Nullable String value) {

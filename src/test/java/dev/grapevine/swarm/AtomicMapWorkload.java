@@ -109,7 +109,7 @@ final class AtomicMapWorkload extends Workload {
     }
 
     private boolean mayBeRefoundedSince(long since) {
-        return run.voters.mayBeRefoundedSince(since - Timeline.TRANSFER);
+        return run.voters.onDisk.mayBeRefoundedSince(since - Timeline.TRANSFER);
     }
 
     @Override

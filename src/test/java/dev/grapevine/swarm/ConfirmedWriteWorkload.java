@@ -106,7 +106,7 @@ final class ConfirmedWriteWorkload extends Workload {
 
     /** The write may be missing, or return at any time with a member that had it. */
     private RegisterCall<Integer> afterRefounding(RegisterCall<Integer> write) {
-        return run.voters.mayBeRefoundedSince(write.start()) ? write.withEnd(RegisterCall.UNKNOWN) : write;
+        return run.voters.onDisk.mayBeRefoundedSince(write.start()) ? write.withEnd(RegisterCall.UNKNOWN) : write;
     }
 
     /** Passes only the writes that can matter: those of the value that was read, and the latest before the read. */

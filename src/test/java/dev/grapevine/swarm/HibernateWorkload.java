@@ -147,7 +147,7 @@ final class HibernateWorkload extends ReadLeaseWorkload {
         long opposing = running().stream()
                 .filter(other -> run.voters.stays(other) && !mayHaveLost(other, writer, since))
                 .count();
-        if (side < opposing && !run.voters.mayBeRefoundedSince(since)) {
+        if (side < opposing && !run.voters.inMemory.mayBeRefoundedSince(since)) {
             return false;
         }
         return side > 1 || writer.leftAt <= now() || (reader.host == 0 && SeedModel.hosts(plan) == 1);

@@ -244,12 +244,21 @@ final class JobHistory {
 
     /** The second copy can be on any member. Call it after all faults. */
     boolean hasSurvivingCopy() {
-        return timeline.survives(sender, acceptedAt)
+        return isOnDisk()
+                || timeline.survives(sender, acceptedAt)
                 || (wasCopied
                         && timeline.instances.stream()
                                 .filter(other ->
                                         !other.equals(sender) && other.startedAt <= acceptedAt && at <= other.exitedAt)
                                 .allMatch(other -> timeline.survives(other, acceptedAt)));
+    }
+
+    /** Any disk may have been one of those that confirmed the job. That of the spare host does not return. */
+    private boolean isOnDisk() {
+        return run.plan.has(Feature.STORAGE)
+                && sender.host < run.plan.members()
+                && timeline.instances.stream()
+                        .noneMatch(other -> !other.isRunning() && other.exitedAt >= at && other.storedUntil < 0);
     }
 
     @Override

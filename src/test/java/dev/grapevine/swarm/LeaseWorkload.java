@@ -73,7 +73,7 @@ final class LeaseWorkload extends Workload {
                             "a planned time runs at most once",
                             earlier == null,
                             () -> planned + " on " + instance + " at " + now() + " after " + earlier,
-                            waivers(last.holder, instance, last.at));
+                            waivers(run.voters.onDisk, last.holder, instance, last.at));
                     leases.lastRun("task").ifPresent(this::report);
                     return work(instance, lease, instance.delay(ran.size() % 5 == 0 ? 3_000 : 50));
                 })
@@ -98,12 +98,16 @@ final class LeaseWorkload extends Workload {
                     "a lease has one holder",
                     rival == null,
                     () -> rival + " and " + term,
-                    waivers((rival == null ? previous : rival).holder, holder, now() - LEASE_TIME));
+                    waivers(
+                            run.voters.inMemory,
+                            (rival == null ? previous : rival).holder,
+                            holder,
+                            now() - LEASE_TIME));
             audit.check(
                     "tokens rise",
                     previous.lease.token() < lease.token(),
                     () -> previous + " and then " + term,
-                    waivers(previous.holder, holder, previous.at));
+                    waivers(run.voters.inMemory, previous.holder, holder, previous.at));
         }
         run.offer(Fault.Aim.HOLDER, holder);
         working.add(term);
@@ -111,7 +115,8 @@ final class LeaseWorkload extends Workload {
     }
 
     /** The exceptions to exclusion between an instance and one that held the lease earlier. */
-    private Waiver[] waivers(Instance earlier, Instance later, long since, Waiver... others) {
+    private Waiver[] waivers(
+            VoterModel.Exceptions exceptions, Instance earlier, Instance later, long since, Waiver... others) {
         Waiver partition = unless(
                 "all() in a partition",
                 () -> plan.has(Feature.LEASES_OF_ALL)
@@ -123,8 +128,8 @@ final class LeaseWorkload extends Workload {
                                 partition,
                                 plan.has(Feature.LEASES_OF_ALL)
                                         ? unless(
-                                                "no member kept the state", () -> run.voters.mayHaveLostAllSince(since))
-                                        : run.voters.unlessRefoundedSince(since)),
+                                                "no member kept the state", () -> exceptions.mayHaveLostAllSince(since))
+                                        : exceptions.unlessRefoundedSince(since)),
                         Stream.of(others))
                 .toArray(Waiver[]::new);
     }
@@ -158,7 +163,15 @@ final class LeaseWorkload extends Workload {
                 "a schedule runs",
                 lastRunAt,
                 limit,
+                unlessAllLacksDisk(true, lastRunAt),
                 run.clocks.upToError(now() - vacantSince(lastRunAt) - LEASE_TIME - limit, lastRunAt));
+    }
+
+    /** A name is in use for only a few seconds, which a restart of all members outlasts. */
+    private void repeatNames() {
+        timeline.servingSince(now()).stream().limit(1).forEach(caller -> List.copyOf(firstCallers.keySet())
+                .forEach(name -> once(caller, name).onErrorComplete().subscribe()));
+        run.cluster.advance(Duration.ofMillis(PROMPT));
     }
 
     private Mono<Boolean> once(Instance caller, String name) {
@@ -176,6 +189,7 @@ final class LeaseWorkload extends Workload {
                                 false,
                                 () -> name + " went to " + first + " and to " + caller,
                                 waivers(
+                                        run.voters.onDisk,
                                         first.caller,
                                         caller,
                                         Math.min(began, first.from),
@@ -207,6 +221,7 @@ final class LeaseWorkload extends Workload {
                 }),
                 unlessMinoritySince(began),
                 unlessAllAwaitsVictim(began),
+                unlessAllLacksDisk(call.equals("once"), began),
                 unlessStruckClaimant(name, began),
                 unlessOldClaimsReturnedSince(began - LEASE_TIME),
                 unlessClaimantsClockJumped(name, began - LEASE_TIME));
@@ -241,6 +256,15 @@ final class LeaseWorkload extends Workload {
                                                         || outage.from() + outage.cost(Column.REMOVAL) > since)));
     }
 
+    /** Unlike a lock, a name or a scheduled run is confirmed only on disk. */
+    private Waiver unlessAllLacksDisk(boolean needsDisk, long since) {
+        return unless(
+                "all() needs every disk",
+                () -> needsDisk
+                        && plan.has(Feature.LEASES_OF_ALL)
+                        && timeline.during(since, now()).anyMatch(outage -> outage.kind() == Fault.Kind.FULL_DISK));
+    }
+
     /** The locks of a struck instance stay taken for the lease time. */
     private Waiver unlessStruckClaimant(String name, long since) {
         return unless("a struck member had claimed it", () -> claims.get(name).stream()
@@ -271,7 +295,8 @@ final class LeaseWorkload extends Workload {
         return unless("an old directory brought back its claims", () -> timeline.instances.stream()
                 .filter(joiner -> joiner.startedAt >= since - PROMPT)
                 .flatMap(joiner -> timeline.predecessor(joiner).stream())
-                .anyMatch(stored -> stored.storedUntil >= 0 && run.voters.mayBeRefoundedSince(stored.exitedAt)));
+                .anyMatch(
+                        stored -> stored.storedUntil >= 0 && run.voters.inMemory.mayBeRefoundedSince(stored.exitedAt)));
     }
 
     /** Each fault, leave or jump of a clock may take the lease from its next holder, so the time counts from the latest. */
@@ -291,6 +316,7 @@ final class LeaseWorkload extends Workload {
 
     @Override
     void verify() {
+        repeatNames();
         List<Origin> leaders = working.stream()
                 .filter(term -> term.holder.isRunning() && term.lease.name().equals(LEADER))
                 .map(term -> term.holder.origin)
@@ -318,7 +344,7 @@ final class LeaseWorkload extends Workload {
                             "a skipped time is reported",
                             reported.contains(skipped),
                             () -> skipped + " between " + before + " and " + after.getValue(),
-                            waivers(before.holder, after.getValue().holder, before.at)));
+                            waivers(run.voters.onDisk, before.holder, after.getValue().holder, before.at)));
         });
     }
 

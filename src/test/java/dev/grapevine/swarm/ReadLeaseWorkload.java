@@ -85,7 +85,7 @@ abstract class ReadLeaseWorkload extends Workload {
 
     /** No exception to majorities takes a write from an instance that has it. */
     final Waiver unlessRefounded(Instance reader, long began, Copies write) {
-        Waiver refounded = run.voters.unlessRefoundedSince(write.at - Timeline.TRANSFER);
+        Waiver refounded = run.voters.inMemory.unlessRefoundedSince(write.at - Timeline.TRANSFER);
         return unless(refounded.reason(), () -> refounded.applies().getAsBoolean() && !write.isHeldBy(reader, began));
     }
 

@@ -59,8 +59,13 @@ final class SwarmRun {
     private long restingUntil;
 
     SwarmRun(Plan plan) {
+        this(plan, plan.has(SYNC_ALWAYS) ? SyncPolicy.ALWAYS : SyncPolicy.CONFIRMED);
+    }
+
+    /** A weaker policy than the plan's is a defect for the checkers to find. */
+    SwarmRun(Plan plan, SyncPolicy policy) {
         this.plan = plan;
-        cluster = startCluster();
+        cluster = startCluster(policy);
         timeline = new Timeline(cluster, plan);
         clocks = new Clocks(cluster, plan);
         seeds = new SeedModel(plan, timeline);
@@ -92,7 +97,7 @@ final class SwarmRun {
         }
     }
 
-    private SimulatedCluster startCluster() {
+    private SimulatedCluster startCluster(SyncPolicy policy) {
         SimulatedClusterBuilder builder = SimulatedCluster.builder()
                 .members(plan.members() + 1)
                 .seed(plan.seed())
@@ -110,7 +115,7 @@ final class SwarmRun {
             builder.zones("a", "b");
         }
         if (plan.has(STORAGE)) {
-            builder.storage(plan.has(SYNC_ALWAYS) ? SyncPolicy.ALWAYS : SyncPolicy.EVERY_SECOND);
+            builder.storage(policy);
         }
         if (plan.has(BACKPRESSURE)) {
             builder.backlogBytes(TopicWorkload.BACKLOG_BYTES);

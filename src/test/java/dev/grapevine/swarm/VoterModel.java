@@ -6,6 +6,7 @@ import dev.grapevine.swarm.Audit.Waiver;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
 /** Derives from the injected faults who must have a vote, and when the manual's exceptions to majorities apply. */
@@ -25,11 +26,14 @@ final class VoterModel {
     /** When each instance may last have known of fewer than three voters, or have seen the absent ones end. */
     private final Map<Instance, Long> lenientAt = new HashMap<>();
 
+    /** For what is confirmed from memory: locks, sessions and writes under the read lease. */
+    final Exceptions inMemory = new Exceptions(this::hasClusterState);
+
+    /** For the calls that are confirmed on disk, to which a power cut or a full disk is no exception. */
+    final Exceptions onDisk = new Exceptions(this::hasConfirmedCalls);
+
     private long sampledAt;
     private long allVotedAt;
-    private long refoundedAt = -Instance.NEVER;
-    private String exception = "";
-    private long allLostAt = -Instance.NEVER;
     private long spareLostAt = -Instance.NEVER;
     private boolean mayNeedOperator;
 
@@ -60,20 +64,11 @@ final class VoterModel {
         if (present.size() >= plan.members() && voters.keySet().containsAll(present)) {
             allVotedAt = now;
         }
-        long keepers = present.stream().filter(this::hasClusterState).count();
-        boolean hasLostVoter = timeline.hasLostMemberSince(allVotedAt) || !timeline.isConnectedSince(now);
-        boolean hasNewcomer =
-                present.stream().anyMatch(instance -> instance.startedAt > 0 && !hasClusterState(instance));
-        if (hasNewcomer && keepers == 0) {
-            allLostAt = now;
-        }
+        inMemory.sample(present);
+        onDisk.sample(present);
         if (plan.isSelfSizing()) {
-            sampleExceptions(present);
             sampleLeniency();
         } else {
-            if (hasNewcomer && (keepers == 0 || (hasLostVoter && 2 * keepers <= plan.members()))) {
-                refound("a majority started without the others");
-            }
             sampleSpare(present);
         }
     }
@@ -89,29 +84,6 @@ final class VoterModel {
         }
         mayNeedOperator |= spareLostAt + Timeline.RECOVERY >= allVotedAt
                 && 2 * present.stream().filter(voters::containsKey).count() <= plan.members() + 1;
-    }
-
-    private void sampleExceptions(List<Instance> present) {
-        List<Instance> newcomers =
-                present.stream().filter(instance -> !hasClusterState(instance)).toList();
-        List<Instance> keepers = present.stream().filter(this::hasClusterState).toList();
-        List<Instance> dead = slots.holders(
-                holder -> !holder.isRunning() && keepers.stream().noneMatch(keeper -> keeper.host == holder.host));
-        // Voters that can return with their directories are awaited, unless new members replace them.
-        boolean mayGoOn = !newcomers.isEmpty() || !plan.has(Feature.STORAGE);
-        if (slots.mayResetHalves(this)) {
-            refound("a firewall reset the connections between equal halves");
-        } else if (mayGoOn
-                && dead.stream().mapToInt(holder -> holder.host).distinct().count() > keepers.size()) {
-            refound("the only holders of the latest values may have died");
-        } else if (newcomers.stream().anyMatch(newcomer -> slots.mayFoundBesideOthers(newcomer, this))) {
-            refound("the seeds of a new instance did not show the running voters");
-        }
-    }
-
-    private void refound(String reason) {
-        refoundedAt = timeline.now() + SAMPLE; // the cause may last until the next sample
-        exception = reason;
     }
 
     /** An instance that is cut off keeps the voter set that it knew. */
@@ -172,24 +144,28 @@ final class VoterModel {
                         .isPresent();
     }
 
+    private boolean hasConfirmedCalls(Instance instance) {
+        return hasClusterState(instance)
+                || timeline.predecessor(instance)
+                        .filter(this::storedConfirmedCalls)
+                        .isPresent();
+    }
+
+    /** A member stores what it confirms, but the state of its initial sync only in the background. */
+    private boolean storedConfirmedCalls(Instance ended) {
+        boolean hasStoredSync = votes(ended) && (ended.startedAt == 0 || ended.storedUntil >= ended.readyAt);
+        return ended.storedUntil >= 0
+                && (hasStoredSync
+                        || timeline.predecessor(ended)
+                                .filter(this::storedConfirmedCalls)
+                                .isPresent());
+    }
+
     long healthyVoters(long since) {
         return timeline.servingSince(since).stream()
                 .filter(instance -> voters.getOrDefault(instance, Instance.NEVER) <= since)
                 .filter(instance -> timeline.isHealthy(instance, since))
                 .count();
-    }
-
-    boolean mayBeRefoundedSince(long from) {
-        return refoundedAt >= from;
-    }
-
-    Waiver unlessRefoundedSince(long from) {
-        return unless(
-                mayBeRefoundedSince(from) ? exception : "an exception to majorities", () -> mayBeRefoundedSince(from));
-    }
-
-    boolean mayHaveLostAllSince(long from) {
-        return allLostAt >= from;
     }
 
     Waiver unlessMinoritySince(long from) {
@@ -209,7 +185,72 @@ final class VoterModel {
         slots.retireEnded();
         spareLostAt = -Instance.NEVER;
         if (byRetirement) {
-            refound("an operator retired voters");
+            inMemory.refound("an operator retired voters");
+            onDisk.refound("an operator retired voters");
+        }
+    }
+
+    /** When the manual's exceptions to majorities may have applied to a kind of state. */
+    final class Exceptions {
+
+        private final Predicate<Instance> hasState;
+        private long refoundedAt = -Instance.NEVER;
+        private String exception = "";
+        private long allLostAt = -Instance.NEVER;
+
+        private Exceptions(Predicate<Instance> hasState) {
+            this.hasState = hasState;
+        }
+
+        private void sample(List<Instance> present) {
+            long now = timeline.now();
+            List<Instance> keepers = present.stream().filter(hasState).toList();
+            List<Instance> newcomers =
+                    present.stream().filter(hasState.negate()).toList();
+            boolean hasNewcomer = newcomers.stream().anyMatch(instance -> instance.startedAt > 0);
+            if (hasNewcomer && keepers.isEmpty()) {
+                allLostAt = now;
+            }
+            boolean hasLostVoter = timeline.hasLostMemberSince(allVotedAt) || !timeline.isConnectedSince(now);
+            if (plan.isSelfSizing()) {
+                sampleSelfSizing(keepers, newcomers);
+            } else if (hasNewcomer && (keepers.isEmpty() || (hasLostVoter && 2 * keepers.size() <= plan.members()))) {
+                refound("a majority started without the others");
+            }
+        }
+
+        private void sampleSelfSizing(List<Instance> keepers, List<Instance> newcomers) {
+            List<Instance> dead = slots.holders(
+                    holder -> !holder.isRunning() && keepers.stream().noneMatch(keeper -> keeper.host == holder.host));
+            // Voters that can return with their directories are awaited, unless new members replace them.
+            boolean mayGoOn = !newcomers.isEmpty() || !plan.has(Feature.STORAGE);
+            if (slots.mayResetHalves(VoterModel.this)) {
+                refound("a firewall reset the connections between equal halves");
+            } else if (mayGoOn
+                    && dead.stream().mapToInt(holder -> holder.host).distinct().count() > keepers.size()) {
+                refound("the only holders of the latest values may have died");
+            } else if (newcomers.stream().anyMatch(newcomer -> slots.mayFoundBesideOthers(newcomer, VoterModel.this))) {
+                refound("the seeds of a new instance did not show the running voters");
+            }
+        }
+
+        private void refound(String reason) {
+            refoundedAt = timeline.now() + SAMPLE; // the cause may last until the next sample
+            exception = reason;
+        }
+
+        boolean mayBeRefoundedSince(long from) {
+            return refoundedAt >= from;
+        }
+
+        Waiver unlessRefoundedSince(long from) {
+            return unless(
+                    mayBeRefoundedSince(from) ? exception : "an exception to majorities",
+                    () -> mayBeRefoundedSince(from));
+        }
+
+        boolean mayHaveLostAllSince(long from) {
+            return allLostAt >= from;
         }
     }
 }

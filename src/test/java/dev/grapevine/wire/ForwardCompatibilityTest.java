@@ -12,6 +12,7 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.AppliedQuery;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StateOffer;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallSegment;
+import dev.grapevine.protocol.frame.Durability;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.MemberRumor;
 import dev.grapevine.protocol.frame.MembershipFrame.Gossip;
@@ -70,12 +71,17 @@ class ForwardCompatibilityTest {
     void aConfirmationKeepsEachCombinationOfItsOptionalFields() {
         for (CausalContext context : List.of(CausalContext.EMPTY, new RandomFrames(1).context())) {
             List<Frame> frames = List.of(
-                    new Applied("store", 1, context, false, false, false, false),
-                    new Applied("store", 2, context, false, true, false, false),
-                    new Applied("store", 3, context, false, false, true, false),
-                    new Applied("store", 4, context, false, true, true, false),
-                    new Applied("store", 5, context, false, false, false, true),
-                    new AppliedQuery("store", 6, 0, 7));
+                    new Applied("store", 1, context, false, false, false, false, Durability.UNREPORTED),
+                    new Applied("store", 2, context, false, true, false, false, Durability.UNREPORTED),
+                    new Applied("store", 3, context, false, false, true, false, Durability.UNREPORTED),
+                    new Applied("store", 4, context, false, true, true, false, Durability.UNREPORTED),
+                    new Applied("store", 5, context, false, false, false, true, Durability.UNREPORTED),
+                    new Applied("store", 6, context, false, false, false, false, Durability.SYNCED),
+                    new Applied("store", 7, context, true, false, false, true, Durability.FAILED),
+                    new AppliedQuery("store", 8, 0, 7, false),
+                    new AppliedQuery("store", 9, 0, 0, true),
+                    new AppliedQuery("store", 10, 5, 0, true),
+                    new AppliedQuery("store", 11, 5, 7, true));
             ByteBuf wire = codec.encode(frames, UnpooledByteBufAllocator.DEFAULT);
             assertThat(codec.decode(wire).frames()).isEqualTo(frames);
             wire.release();

@@ -341,9 +341,9 @@ class GoldenFramesTest {
         frames.put(
                 "applied-queries",
                 List.of(
-                        new AppliedQuery("flags", 9, 0, 0),
-                        new AppliedQuery("flags", 9, -2, 0),
-                        new AppliedQuery("flags", 9, 0, 7)));
+                        new AppliedQuery("flags", 9, 0, 0, false),
+                        new AppliedQuery("flags", 9, -2, 0, false),
+                        new AppliedQuery("flags", 9, 0, 7, false)));
         frames.put("state-request-for-chunks", List.of(new StateRequest("flags", -9, null, 16)));
         CausalContext forgetful = new CausalContext(
                 CONTEXT.runs(),

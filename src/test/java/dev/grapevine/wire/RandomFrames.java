@@ -28,6 +28,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.HistoryQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.Interest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamHistory;
 import dev.grapevine.protocol.frame.DisseminationFrame.TimeMark;
+import dev.grapevine.protocol.frame.Durability;
 import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
@@ -127,8 +128,9 @@ final class RandomFrames {
                         random.nextBoolean(),
                         1 + random.nextInt(3_600_000)),
                 () -> new AntiEntropyFrame.StateRequest(name(), random.nextLong(), cursor(), 2 + random.nextInt(99)),
-                () -> new AntiEntropyFrame.AppliedQuery(name(), number(), -1, -3),
-                () -> new AntiEntropyFrame.Applied(name(), number(), context(), random.nextBoolean(), true, true, true),
+                () -> new AntiEntropyFrame.AppliedQuery(name(), number(), -1, -3, true),
+                () -> new AntiEntropyFrame.Applied(
+                        name(), number(), context(), random.nextBoolean(), true, true, true, Durability.FAILED),
                 () -> new AntiEntropyFrame.InventoryQuery(name(), random.nextLong()),
                 () -> new AntiEntropyFrame.IdleSummary(
                         name(), name(), List.of(name(), name()), random.nextLong(), random.nextBoolean()),

@@ -170,8 +170,10 @@ public sealed interface AntiEntropyFrame extends Frame
      * @param number the request id, from 1, which the response echoes
      * @param census the hash of the sender's census, which a voter must share; 0 if it has none
      * @param view the hash of the members that the sender asks for a read lease; 0 if it asks for none
+     * @param needsDisk whether a receiver that syncs on request should answer only when that context is on its disk
      */
-    record AppliedQuery(String store, long number, long census, long view) implements AntiEntropyFrame {
+    record AppliedQuery(String store, long number, long census, long view, boolean needsDisk)
+            implements AntiEntropyFrame {
         @Override
         public int size() {
             return (view != 0 ? 64 : census != 0 ? 56 : 48) + SizeBounds.text(store);
@@ -189,6 +191,7 @@ public sealed interface AntiEntropyFrame extends Frame
      *     if the receiver has left
      * @param isTwinEmpty whether the sender has applied nothing to the other store of the same map
      * @param isLeased whether the sender grants the read lease that the query asked for
+     * @param durability whether the context is on the sender's disk
      */
     record Applied(
             String store,
@@ -197,16 +200,22 @@ public sealed interface AntiEntropyFrame extends Frame
             boolean recovering,
             boolean knowsOnlyVoters,
             boolean isTwinEmpty,
-            boolean isLeased)
+            boolean isLeased,
+            Durability durability)
             implements AntiEntropyFrame {
         /** Creates the answer of a recovered member. */
         public Applied(String store, long number, CausalContext context) {
-            this(store, number, context, false, false, false, false);
+            this(store, number, context, false, false, false, false, Durability.UNREPORTED);
+        }
+
+        /** Returns this answer with another context and durability. */
+        public Applied with(CausalContext context, Durability durability) {
+            return new Applied(store, number, context, recovering, knowsOnlyVoters, isTwinEmpty, isLeased, durability);
         }
 
         @Override
         public int size() {
-            return (isLeased ? 19 : knowsOnlyVoters || isTwinEmpty ? 18 : 17)
+            return (durability != Durability.UNREPORTED ? 20 : isLeased ? 19 : knowsOnlyVoters || isTwinEmpty ? 18 : 17)
                     + SizeBounds.text(store)
                     + SizeBounds.context(context);
         }

@@ -124,15 +124,7 @@ public sealed interface ContextFrame extends AntiEntropyFrame {
         if (frame instanceof StoreDigest digest) {
             return new StoreDigest(store, mapper.apply(store, digest.context()), digest.request(), digest.sum());
         } else if (frame instanceof Applied answer) {
-            CausalContext context = mapper.apply(store, answer.context());
-            return new Applied(
-                    store,
-                    answer.number(),
-                    context,
-                    answer.recovering(),
-                    answer.knowsOnlyVoters(),
-                    answer.isTwinEmpty(),
-                    answer.isLeased());
+            return answer.with(mapper.apply(store, answer.context()), answer.durability());
         } else if (frame instanceof StateChunk chunk) {
             CausalContext context = mapper.apply(store, chunk.context());
             return new StateChunk(store, chunk.session(), chunk.from(), chunk.to(), chunk.entries(), context);

@@ -57,6 +57,9 @@ public sealed interface Effect {
      */
     record Journaled(List<JournalEntry> entries, long position) implements Effect {}
 
+    /** Asks the node's storage to force the journal to disk up to a position, and to answer with {@link Input.Synced}. */
+    record SyncRequested(long position) implements Effect {}
+
     /**
      * Sends a frame to a peer. Without a link the frame is dropped and counted; every protocol repairs such a loss.
      *
@@ -222,6 +225,8 @@ public sealed interface Effect {
             RECOVERING,
             /** The wait timed out; enough other members confirmed, but this member's disk did not. */
             NOT_STORED,
+            /** Enough members have the writes in memory, but too many of their disks have failed or are late. */
+            TOO_FEW_DISKS,
             /** The write was applied before it had caught up, and then another member's write of the key arrived. */
             UNORDERED,
             /** The call, or the votes for it, need more links than {@code maxConnections} allows. */

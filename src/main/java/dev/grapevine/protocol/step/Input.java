@@ -333,7 +333,9 @@ public sealed interface Input {
 
         /** The direction in which writes must have been replicated. */
         public enum What {
-            /** The other replicas have all of this member's earlier writes. */
+            /** The other replicas have all of this member's earlier writes, at least in memory. */
+            APPLIED,
+            /** {@link #APPLIED}, and on the disks of those that sync on request, unless the store needs no disk. */
             WRITTEN,
             /** {@link #WRITTEN} and then {@link #CAUGHT_UP}, in one round trip where that is equivalent. */
             WRITTEN_THEN_READ,
@@ -359,13 +361,22 @@ public sealed interface Input {
     /**
      * Restores the stored state, and has all later changes reported as {@link Effect.Journaled}. Precedes every other
      * input for the stores.
-     *
-     * @param confirmsOnDisk whether this member confirms only what {@link Synced} has covered
      */
-    record Restore(List<StoredState> stores, boolean confirmsOnDisk, DirectoryId id) implements OfStore {
+    record Restore(List<StoredState> stores, Syncing syncing, DirectoryId id) implements OfStore {
+
+        /** Which of this member's confirmations wait until {@link Synced} has covered their state. */
+        public enum Syncing {
+            /** None. */
+            IN_BACKGROUND,
+            /** Those of the calls that must be on disk, which cause an {@link Effect.SyncRequested}. */
+            ON_REQUEST,
+            /** All. */
+            ALWAYS
+        }
+
         /** Restores a directory that is not recognized in later runs. */
-        public Restore(List<StoredState> stores, boolean confirmsOnDisk) {
-            this(stores, confirmsOnDisk, DirectoryId.NONE);
+        public Restore(List<StoredState> stores, Syncing syncing) {
+            this(stores, syncing, DirectoryId.NONE);
         }
     }
 

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface JournalEntry {
 
+    /** Returns the name of the store that has changed. */
+    String store();
+
     /** Returns the approximate memory that the entry holds while it is queued. */
     int size();
 
@@ -42,6 +45,11 @@ public sealed interface JournalEntry {
      * @param before the previous entries, so that only the difference is written; empty to write all
      */
     record Replaced(SortedTree<Siblings> before, StoredState after) implements JournalEntry {
+        @Override
+        public String store() {
+            return after.store();
+        }
+
         @Override
         public int size() {
             CausalContext context = after.state().context();

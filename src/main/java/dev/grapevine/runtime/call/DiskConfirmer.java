@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.call;
 
+import reactor.core.publisher.Sinks;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
@@ -24,8 +25,9 @@ import reactor.core.scheduler.Schedulers;
 import reactor.util.retry.Retry;
 
 /**
- * Confirms that some member's disk has this member's jobs. If its own has failed, it finds the members that hold
- * them, and publishes a request. Each member repeats it with its own name once its log has all that it has received.
+ * Refuses jobs while too few disks work, and confirms that some disk has the jobs of a member that syncs in the
+ * background. If that member's own has failed, it finds the members that hold them, and publishes a request. Each member
+ * repeats it with its own name once its log has all that it has received.
  */
 final class DiskConfirmer {
 
@@ -43,6 +45,9 @@ final class DiskConfirmer {
     private final PresenceIndex<String> requests;
     private final PresenceIndex<String> answers;
 
+    /** The confirmations to repeat, one at a time. */
+    private final Sinks.Many<Mono<Void>> failed = Sinks.many().unicast().onBackpressureBuffer();
+
     private long lastRequest;
 
     /** The latest request, until any member has answered it. */
@@ -50,6 +55,9 @@ final class DiskConfirmer {
 
     /** Whether the wait for that answer has ended. */
     private volatile boolean isRefusing;
+
+    /** Whether a confirmation has failed for lack of disks, and so have its repetitions. */
+    private volatile boolean lacksDisks;
 
     DiskConfirmer(HostNode node, NodeStorage storage, Origin self, Scheduler eventLoop) {
         this.node = node;
@@ -61,12 +69,14 @@ final class DiskConfirmer {
         this.answers = new PresenceIndex<>(JobFormat.WORKERS, ANSWERS, self, Bytes::utf8);
     }
 
-    /** Follows the requests and answers until the node stops. */
+    /** Follows the failures, requests and answers until the node stops. */
     Mono<Void> run() {
+        Flux<Void> repetitions = failed.asFlux().concatMap(this::repeat);
         if (storage.status().isEmpty()) {
-            return Mono.empty();
+            return repetitions.then();
         }
         return Mono.when(
+                repetitions,
                 sums(answers).doOnNext(this::answered),
                 sums(requests).skipWhile(Map::isEmpty).switchMap(open -> logged().doOnSuccess(
                                 done -> answers.publish(signed(open), node.commands()::accept))));
@@ -126,13 +136,38 @@ final class DiskConfirmer {
                 .filter(member -> !member.origin().equals(self))
                 .toList();
         return node.confirmations()
-                .await(JobFormat.STORE, present -> present + (node.isLeaving() ? 1 : 0), TIMEOUT, What.WRITTEN)
+                .await(JobFormat.STORE, present -> present + (node.isLeaving() ? 1 : 0), TIMEOUT, What.APPLIED)
                 .thenReturn(others)
                 .onErrorResume(NotConfirmedException.class, late -> Mono.just(late.confirmed()));
     }
 
+    /** Has {@link #check} fail from a confirmation's lack of disks until a repetition of it ends otherwise. */
+    Mono<Void> refusingAfterFailure(Mono<Void> confirmation) {
+        return confirmation.doOnError(StorageException.class, failure -> {
+            if (!lacksDisks) {
+                lacksDisks = true;
+                failed.emitNext(confirmation, Sinks.EmitFailureHandler.FAIL_FAST);
+            }
+        });
+    }
+
+    private Mono<Void> repeat(Mono<Void> confirmation) {
+        return Mono.delay(RETRY, eventLoop)
+                .then(confirmation)
+                .retryWhen(Retry.indefinitely().filter(StorageException.class::isInstance))
+                .onErrorComplete()
+                .doOnSuccess(ended -> lacksDisks = false);
+    }
+
     /** Fails while no sufficient disk is known to work, so that a caller who repeats a job does not add copies of it. Thread-safe. */
     void check() {
+        if (lacksDisks) {
+            Throwable own = storage.logFailure();
+            throw new StorageException(
+                    "The job was not enqueued, because too few disks work. "
+                            + (own == null ? "See the members' logs" : own.getMessage()),
+                    own);
+        }
         boolean needsOwnDisk = storage.requiresSync();
         Throwable failure = isRefusing || needsOwnDisk ? storage.logFailure() : null;
         if (failure != null) {

@@ -136,13 +136,15 @@ public final class JobStore {
                 node.quorum().absences(inStep));
     }
 
-    /** Completes when a second member, if there is one, and with storage some member's log have all writes so far. */
+    /** Completes when a second member, if there is one, has all writes so far, and they are stored as the policy demands. */
     Mono<Void> copied() {
+        Mono<Void> copied = disks.refusingAfterFailure(
+                node.confirmations().await(JobFormat.STORE, upTo(2), COPY_TIMEOUT, What.WRITTEN));
+        if (storage.syncsOnRequest()) {
+            return copied;
+        }
         // Under the sync policy ALWAYS, no copy makes up for a failed disk, so its error does not wait for one.
-        return Mono.when(
-                        storage.written(COPY_TIMEOUT, eventLoop),
-                        node.confirmations().await(JobFormat.STORE, upTo(2), COPY_TIMEOUT, What.WRITTEN))
-                .then(Mono.defer(disks::confirm));
+        return Mono.when(storage.written(COPY_TIMEOUT, eventLoop), copied).then(Mono.defer(disks::confirm));
     }
 
     /** Throws if keyed jobs cannot be ordered for lack of links. Thread-safe. */
@@ -204,7 +206,7 @@ public final class JobStore {
         };
         // On a bad link, the query for the peers' writes could overtake this member's own.
         Mono<Void> written =
-                slowMembers() == 0 ? Mono.empty() : await(What.WRITTEN, quorum, COPY_TIMEOUT, AGREEMENT_TIMEOUT);
+                slowMembers() == 0 ? Mono.empty() : await(What.APPLIED, quorum, COPY_TIMEOUT, AGREEMENT_TIMEOUT);
         return written.then(await(What.CONVERGED, quorum, COPY_TIMEOUT, AGREEMENT_TIMEOUT))
                 .onErrorComplete()
                 // A member that was removed may be alive, and one that has left can still enqueue.

@@ -102,7 +102,10 @@ final class OnceCall {
                 markers.put(key, PENDING, rule, LeaseOptions.CALL_TIMEOUT).cache();
         written.onErrorComplete()
                 .then(isGiven.asMono())
-                .flatMap(given -> given ? markers.put(key, COMMITTED) : markers.remove(key))
+                // Confirmed by this member alone, which has it synced without delay.
+                .flatMap(given -> given
+                        ? markers.put(key, COMMITTED, Replicas.to(1), LeaseOptions.CALL_TIMEOUT)
+                        : markers.remove(key))
                 .onErrorComplete() // it stays pending
                 .subscribe();
         return written.thenReturn(true);

@@ -22,6 +22,7 @@ import dev.grapevine.runtime.store.CoreHost;
 import dev.grapevine.runtime.store.StoreType;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.runtime.support.TaskDispatcher;
+import dev.grapevine.storage.StorageException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -149,8 +150,6 @@ final class AtomicLoop implements CoreHost.Core {
             host.write(writes);
         }
         if (effects.stream().anyMatch(AtomicEffect.Exchange.class::isInstance)) {
-            // The log is awaited so that a kill loses nothing. Under the policy ALWAYS, the confirmation awaits the
-            // disk.
             Mono<Void> logged = node.storage().logged(bound.scheduler());
             node.views()
                     .confirmations()
@@ -218,8 +217,11 @@ final class AtomicLoop implements CoreHost.Core {
             ended(call, CallOutcome.CANCELLED);
         } else if (ended(call, isInDoubt ? CallOutcome.UNKNOWN : CallOutcome.NO_RESPONDER)) {
             Throwable cause = reason == Reason.UNCONFIRMED ? exchangeFailure : null;
-            String description = describe(reason, cause);
-            users.add(() -> call.sink.error(failure(name, description, isInDoubt, cause)));
+            AtomicCallException error = failure(name, describe(reason, cause), isInDoubt, cause);
+            users.add(() -> call.sink.error(
+                    cause instanceof StorageException
+                            ? new StorageException(String.valueOf(error.getMessage()), error)
+                            : error));
         }
     }
 

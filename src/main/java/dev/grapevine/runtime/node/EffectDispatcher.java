@@ -82,6 +82,8 @@ final class EffectDispatcher {
             calls.dispatch(batch.events());
         } else if (effect instanceof Effect.Journaled changes) {
             storage.append(changes);
+        } else if (effect instanceof Effect.SyncRequested request) {
+            storage.sync(request.position());
         } else if (effect instanceof Effect.OfTopic topic) {
             onTopic(topic);
         } else if (effect instanceof Effect.OfDiagnostics diagnostic) {

@@ -81,11 +81,10 @@ final class NodeLoop {
         node.views().stores().setEntriesSource(core.stores()::entries);
         node.views().stores().setCatalogSource(core.stores()::held, core.stores()::forEachChangedStore);
         node.storage().connect(eventLoop, node.commands(), core);
-        if (node.config().disk() != null && !node.storage().requiresSync()) {
+        if (node.config().disk() != null) {
             // In a later task, because a step reports its confirmations before it passes its changes to the log.
-            node.views()
-                    .confirmations()
-                    .setLogWait(node.storage().logged(eventLoop).subscribeOn(eventLoop));
+            Mono<Void> logged = node.storage().logged(eventLoop).subscribeOn(eventLoop);
+            node.views().confirmations().setStorage(logged, node.storage()::logFailure);
         }
     }
 

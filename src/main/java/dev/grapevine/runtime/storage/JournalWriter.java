@@ -83,6 +83,11 @@ final class JournalWriter {
     /** The position that {@link #written} last waited for. */
     private long awaited;
 
+    /** The position up to which the core has requested a sync, and that of the last sync. */
+    private long requested;
+
+    private long synced;
+
     private boolean isWriting;
     private boolean isSnapshotting;
     private boolean hasUnsynced;
@@ -164,8 +169,23 @@ final class JournalWriter {
         }
     }
 
+    void sync(long upTo) {
+        requested = upTo;
+        if (!isWriting) {
+            wakeIn(0);
+        }
+    }
+
+    private boolean isSyncAwaited() {
+        return policy == SyncPolicy.ALWAYS || isClosing || requested > synced;
+    }
+
+    private boolean syncsEverySecond() {
+        return policy == SyncPolicy.EVERY_SECOND || policy == SyncPolicy.CONFIRMED;
+    }
+
     private long linger() {
-        boolean isAwaited = policy == SyncPolicy.ALWAYS || isClosing || awaited > stored;
+        boolean isAwaited = isSyncAwaited() || awaited > stored;
         return isAwaited || queuedBytes > BACKPRESSURE_BYTES / 4 ? 0 : LINGER_NANOS;
     }
 
@@ -261,10 +281,7 @@ final class JournalWriter {
                 && (snapshotFailure != null || directory.isSnapshotDue());
         boolean rotates = wantsSnapshot && untilRetry <= 0;
         long untilSync = syncedAt + SECOND - now;
-        boolean syncs = rotates
-                || isClosing
-                || policy == SyncPolicy.ALWAYS
-                || (policy == SyncPolicy.EVERY_SECOND && untilSync <= 0);
+        boolean syncs = rotates || isSyncAwaited() || (syncsEverySecond() && untilSync <= 0);
         if (rotates || !queue.isEmpty() || (syncs && hasUnsynced)) {
             syncedAt = syncs ? now : syncedAt;
             write(syncs, rotates ? core.stores().capture() : null);
@@ -279,7 +296,7 @@ final class JournalWriter {
             return;
         }
         wakeIn(verifiedAt + IDLE_CHECK_NANOS - now);
-        if (hasUnsynced && policy == SyncPolicy.EVERY_SECOND) {
+        if (hasUnsynced && syncsEverySecond()) {
             wakeIn(untilSync);
         }
         if (wantsSnapshot) {
@@ -366,7 +383,8 @@ final class JournalWriter {
     private void storedUpTo(long upTo) {
         stored = upTo;
         waiting.takeUpTo(upTo).forEach(MonoSink::success);
-        if (policy == SyncPolicy.ALWAYS) {
+        if (!hasUnsynced && (policy == SyncPolicy.ALWAYS || policy == SyncPolicy.CONFIRMED)) {
+            synced = upTo;
             commands.accept(new Input.Synced(upTo));
         }
     }

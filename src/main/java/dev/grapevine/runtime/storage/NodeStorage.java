@@ -5,6 +5,7 @@ import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.NodeCore;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Input.Restore.Syncing;
 import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.protocol.stores.StoreReader;
 import dev.grapevine.runtime.Environment;
@@ -117,7 +118,13 @@ public final class NodeStorage implements WriteBarrier {
     /** Queues the loaded stores for the core, ahead of any other command for them. */
     public void restore(CommandQueue commands) {
         if (loaded != null) {
-            commands.accept(new Input.Restore(stores, requiresSync(), loaded.directory.id()));
+            Syncing syncing =
+                    switch (sync) {
+                        case CONFIRMED -> Syncing.ON_REQUEST;
+                        case ALWAYS -> Syncing.ALWAYS;
+                        case EVERY_SECOND, NEVER -> Syncing.IN_BACKGROUND;
+                    };
+            commands.accept(new Input.Restore(stores, syncing, loaded.directory.id()));
             stores = List.of();
         }
     }
@@ -155,6 +162,13 @@ public final class NodeStorage implements WriteBarrier {
         }
     }
 
+    /** Forces the changes up to a position to disk, and reports that to the core. */
+    public void sync(long position) {
+        if (writer != null) {
+            writer.sync(position);
+        }
+    }
+
     /** Records that a step has failed, after which the core's state must not replace what is stored. */
     public void coreFailed(Throwable error) {
         core = null;
@@ -187,9 +201,19 @@ public final class NodeStorage implements WriteBarrier {
                                 eventLoop);
     }
 
-    /** Like {@link #written}, but gives up on a slow or failed disk without an error. */
+    /**
+     * Like {@link #written}, for a call that is confirmed from memory, but gives up on a slow or failed disk without an
+     * error. Under the other policies, the confirmation itself waits for the disk.
+     */
     public Mono<Void> logged(Scheduler eventLoop) {
-        return written(LOG_WAIT, eventLoop).onErrorComplete();
+        return disk == null || syncsOnRequest() || requiresSync()
+                ? Mono.empty()
+                : written(LOG_WAIT, eventLoop).onErrorComplete();
+    }
+
+    /** Returns whether only the calls that must be on disk wait for it, for which other members' disks can stand in. */
+    public boolean syncsOnRequest() {
+        return disk != null && sync == SyncPolicy.CONFIRMED;
     }
 
     @Override

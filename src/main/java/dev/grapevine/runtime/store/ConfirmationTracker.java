@@ -11,6 +11,7 @@ import dev.grapevine.replicated.Replicas;
 import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.StoppedErrors;
+import dev.grapevine.storage.StorageException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +22,7 @@ import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 
@@ -42,6 +44,7 @@ public final class ConfirmationTracker {
     private final Map<Long, Call> calls = new ConcurrentHashMap<>();
 
     private Mono<Void> logged = Mono.empty();
+    private Supplier<@Nullable Throwable> diskFailure = () -> null;
     private long lastId;
     private boolean closed;
 
@@ -58,9 +61,10 @@ public final class ConfirmationTracker {
         this.quorum = quorum;
     }
 
-    /** Sets the wait after which this member's writes survive a kill. */
-    public void setLogWait(Mono<Void> logged) {
+    /** Sets the wait after which this member's writes survive a kill, and the source of its disk's failure. */
+    public void setStorage(Mono<Void> logged, Supplier<@Nullable Throwable> diskFailure) {
         this.logged = logged;
+        this.diskFailure = diskFailure;
     }
 
     /**
@@ -70,7 +74,7 @@ public final class ConfirmationTracker {
      * @param replicas how many members are required
      * @param timeout the maximum time to wait
      * @param condition what to wait for
-     * @return a {@code Mono} that completes, or fails with {@link NotConfirmedException}
+     * @return a {@code Mono} that completes, or fails with {@link NotConfirmedException} or {@link StorageException}
      */
     public Mono<Void> await(String store, Replicas replicas, Duration timeout, What condition) {
         check(timeout);
@@ -101,7 +105,7 @@ public final class ConfirmationTracker {
 
     /**
      * Prepares a confirmed write, which catches up with other members, writes, and waits until they have the write.
-     * A member that is a majority by itself waits for its log instead, which holds the only copy after a kill.
+     * A member that is a majority by itself waits at least for its log, which holds the only copy after a kill.
      *
      * @param store the store's name
      * @param replicas how many members are required
@@ -162,9 +166,20 @@ public final class ConfirmationTracker {
         }
         if (result.verdict() == Effect.Confirmed.Verdict.LEASED || result.verdict() == Effect.Confirmed.Verdict.DONE) {
             call.sink.success(result);
+        } else if (result.verdict() == Effect.Confirmed.Verdict.TOO_FEW_DISKS) {
+            call.sink.error(notStored(call, result));
         } else {
             call.sink.error(notConfirmed(call, result));
         }
+    }
+
+    private StorageException notStored(Call call, Effect.Confirmed result) {
+        Throwable own = diskFailure.get();
+        String cause = own == null ? "Disks are full, have failed or hang; see the members' logs" : own.getMessage();
+        return new StorageException(
+                "The change of '" + call.store + "' is in memory and may take effect, but too few disks have it"
+                        + " (required: " + result.needed() + "). " + cause,
+                own);
     }
 
     private NotConfirmedException notConfirmed(Call call, Effect.Confirmed result) {
@@ -179,7 +194,7 @@ public final class ConfirmationTracker {
                 .collect(Collectors.joining(", "));
         String summary =
                 switch (call.condition) {
-                    case WRITTEN, WRITTEN_THEN_READ, VISIBLE, VISIBLE_AND_CAUGHT_UP ->
+                    case APPLIED, WRITTEN, WRITTEN_THEN_READ, VISIBLE, VISIBLE_AND_CAUGHT_UP ->
                         "The write to map '" + call.store
                                 + "' was applied locally and will replicate, but was not confirmed";
                     case CAUGHT_UP, LATEST -> "Map '" + call.store + "' did not catch up";

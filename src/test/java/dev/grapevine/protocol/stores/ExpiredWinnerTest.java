@@ -17,6 +17,7 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Input.Restore.Syncing;
 import dev.grapevine.protocol.step.StoredState;
 import java.time.Duration;
 import java.util.List;
@@ -129,7 +130,9 @@ class ExpiredWinnerTest {
         }
         at.pass(Duration.ofSeconds(60));
         at.core.restore(
-                new Input.Restore(List.of(new StoredState(STORE, map.snapshot(), 0)), false), at.now, effect -> {});
+                new Input.Restore(List.of(new StoredState(STORE, map.snapshot(), 0)), Syncing.IN_BACKGROUND),
+                at.now,
+                effect -> {});
         open(false);
         at.tick();
         receive(REMOVAL);

@@ -11,6 +11,7 @@ import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Input.Restore.Syncing;
 import dev.grapevine.protocol.step.JournalEntry;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.StoredState;
@@ -169,7 +170,10 @@ class JournalReplayTest {
         private void start(int at, MemoryDisk disk) {
             disks[at] = disk;
             starts[at] = new Start(disk);
-            net.step(at, (core, now, out) -> core.restore(new Input.Restore(starts[at].stores, false), now, out));
+            net.step(
+                    at,
+                    (core, now, out) ->
+                            core.restore(new Input.Restore(starts[at].stores, Syncing.IN_BACKGROUND), now, out));
             check(at);
         }
 

@@ -28,6 +28,7 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.StateRequest;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Input.Restore.Syncing;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.StoredState;
 import java.time.Duration;
@@ -81,7 +82,9 @@ class OriginLimitTest {
             map.apply(key, dot, new Sibling(dot, new HybridTimestamp(1, 0), key), List.of());
         }
         at.core.restore(
-                new Input.Restore(List.of(new StoredState(STORE, map.snapshot(), 0)), false), at.now, effect -> {});
+                new Input.Restore(List.of(new StoredState(STORE, map.snapshot(), 0)), Syncing.IN_BACKGROUND),
+                at.now,
+                effect -> {});
         at.write("mine", "v");
 
         at.core.pruneOrigins(Set.of(SELF), at.now, effect -> {});

@@ -18,6 +18,7 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Input.Restore.Syncing;
 import dev.grapevine.protocol.step.JournalEntry;
 import dev.grapevine.protocol.step.StoredState;
 import java.time.Duration;
@@ -40,7 +41,7 @@ class RestoredExpiryTest {
         Dot dot = new Dot(THIRD, 1);
         map.apply(bytes("restored"), dot, new Sibling(dot, new HybridTimestamp(WALL - 20_000, 0), VALUE), List.of());
         StoredState stored = new StoredState(SESSIONS, map.snapshot(), 0);
-        at.core.restore(new Input.Restore(List.of(stored), false), at.now, effect -> {});
+        at.core.restore(new Input.Restore(List.of(stored), Syncing.IN_BACKGROUND), at.now, effect -> {});
         at.core.stores.open(new Input.OpenStore(SESSIONS, new Input.Expiry(10_000, false)), at.now, effect -> {});
     }
 

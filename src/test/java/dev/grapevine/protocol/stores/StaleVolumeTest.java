@@ -7,6 +7,7 @@ import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Inventory;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Input.Restore.Syncing;
 import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.protocol.stores.replica.HorizonTable;
 import java.util.ArrayList;
@@ -451,7 +452,7 @@ class StaleVolumeTest {
 
     private void start(int at, List<StoredState> volume) {
         net.replace(at);
-        net.step(at, (core, now, out) -> core.restore(new Input.Restore(volume, false), now, out));
+        net.step(at, (core, now, out) -> core.restore(new Input.Restore(volume, Syncing.IN_BACKGROUND), now, out));
     }
 
     private void isolate(int at) {

@@ -225,7 +225,7 @@ class OutboxTest {
         Outbox outbox = outbox(64 << 10, 1 << 20, false);
         Frame[] quiet = {
             new Operations("jobs", List.of()),
-            new AppliedQuery("jobs", 1, 0, 0),
+            new AppliedQuery("jobs", 1, 0, 0, false),
             new ContextFrame.Compressed(List.of(7L), new Applied("jobs", 1, CausalContext.EMPTY)),
             new ContextFrame.SettledQuery(List.of()),
             new CallSegment(1, 1, 0, 0, List.of())

@@ -72,7 +72,7 @@ class JournalWriterTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"EVERY_SECOND", "NEVER"})
+    @EnumSource(names = {"CONFIRMED", "EVERY_SECOND", "NEVER"})
     void theWritesOfTenMillisecondsShareOneAppend(SyncPolicy policy) {
         StoringCore node = new StoringCore(policy);
         for (int i = 0; i < 10; i++) {
@@ -131,7 +131,7 @@ class JournalWriterTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"EVERY_SECOND", "NEVER"})
+    @EnumSource(names = {"CONFIRMED", "EVERY_SECOND", "NEVER"})
     void writersWaitWhileSixteenMebibytesAreQueued(SyncPolicy policy) {
         StoringCore node = new StoringCore(policy);
         node.logWorker.stall();

@@ -91,6 +91,8 @@ final class StoringCore {
         for (Effect effect : core.step(input, environment.now())) {
             if (effect instanceof Effect.Journaled changes) {
                 storage.append(changes);
+            } else if (effect instanceof Effect.SyncRequested request) {
+                storage.sync(request.position());
             }
         }
     }

@@ -89,7 +89,7 @@ class DirectoryIdentityTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"EVERY_SECOND", "NEVER"})
+    @CsvSource({"CONFIRMED", "EVERY_SECOND", "NEVER"})
     void aCrashWithoutAlwaysBeginsANewHistory(SyncPolicy policy) {
         nextId();
         assertHasNewHistory(run(policy, false));

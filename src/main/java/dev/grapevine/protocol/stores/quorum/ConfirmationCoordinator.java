@@ -8,6 +8,7 @@ import dev.grapevine.internal.Trait;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.AppliedQuery;
+import dev.grapevine.protocol.frame.Durability;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.peer.ClusterView;
 import dev.grapevine.protocol.peer.PeerView;
@@ -24,6 +25,7 @@ import dev.grapevine.protocol.stores.LinkDemand;
 import dev.grapevine.protocol.stores.StoreReader;
 import dev.grapevine.protocol.stores.StoreRegistry;
 import dev.grapevine.protocol.stores.quorum.PendingCall.Progress;
+import dev.grapevine.protocol.stores.replica.Journal;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -52,6 +54,9 @@ import org.jspecify.annotations.Nullable;
  * shutdown. Unconfirmed writes thus take effect, in local order. The call fails if catching up then brings another
  * write of the key.
  *
+ * <p>Members that sync on request count for the second phase only with their disks. That includes this one, whose disk
+ * a further peer's can replace. Such queries are shared apart from the others, which wait for no disk.
+ *
  * <p>A frame advances the calls of its map, and a tick advances all. A call needs no tick before an answer is overdue.
  */
 public final class ConfirmationCoordinator {
@@ -71,7 +76,7 @@ public final class ConfirmationCoordinator {
     private static final int MAX_HELD_ANSWERS = 4096;
 
     /** An answer that waits until what it reports is on disk. */
-    private record HeldAnswer(long position, Effect.Send send) {}
+    private record HeldAnswer(long position, Origin to, Applied answer, long since) {}
 
     /** The calls on one store and its twin, in order. */
     private static final class Group {
@@ -82,12 +87,13 @@ public final class ConfirmationCoordinator {
         long view;
     }
 
-    private record Place(Origin peer, String store) {}
+    private record Place(Origin peer, String store, boolean needsDisk) {}
 
     private record Query(long number, long sentAt) {}
 
     private record Slot(String store, Bytes key) {}
 
+    private final Origin self;
     private final MapLeases leases;
     private final LinkDemand demand;
     private final PeerView peers;
@@ -110,6 +116,7 @@ public final class ConfirmationCoordinator {
 
     ConfirmationCoordinator(
             Origin self, StoreRegistry stores, LinkDemand demand, ClusterView cluster, VoterTracker tracker) {
+        this.self = self;
         this.stores = stores;
         this.links = cluster.peers().reachable();
         this.leases = new MapLeases(self, cluster, demand, tracker);
@@ -156,7 +163,10 @@ public final class ConfirmationCoordinator {
     private void begin(Confirm wanted, @Nullable Bytes key, @Nullable Runnable write, Time now, Effects out) {
         // Only jobs and leases confirm earlier writes, and their stores have no twin.
         boolean isOfMap = key != null
-                || (wanted.what() != Confirm.What.WRITTEN && wanted.what() != Confirm.What.WRITTEN_THEN_READ);
+                || switch (wanted.what()) {
+                    case APPLIED, WRITTEN, WRITTEN_THEN_READ -> false;
+                    default -> true;
+                };
         String twin = isOfMap ? stores.twin(wanted.store()) : null;
         PendingCall call = new PendingCall(wanted, twin, now.nanos(), lastQuery, key);
         call.includeTwinIf(stores::isWritten);
@@ -220,15 +230,16 @@ public final class ConfirmationCoordinator {
     }
 
     /**
-     * Answers a peer's query with the store's context. If the disk has failed, queries about some stores are answered from
-     * memory and without a vote, so that their calls under {@code all()} continue on the other members. Leavers count each
-     * other's answers as votes, so they wait for the disk.
+     * Answers a peer's query with the store's context. If a disk that every answer waits for has failed, queries about leases
+     * are answered from memory and without a vote, so that those under {@code all()} continue on the other members. Leavers
+     * count each other's answers as votes, so they wait for the disk.
      */
     public void answer(Origin from, AppliedQuery query, Time now, Effects out) {
+        Journal journal = stores.journal();
         long position = stores.confirmablePosition(query.store());
-        boolean isConfirmable = stores.journal().isConfirmable(position);
+        boolean isConfirmable = journal.isConfirmable(position);
         boolean isFromMemory = !isConfirmable
-                && !stores.journal().isWorking()
+                && !journal.isWorking()
                 && !tracker.hasLeft()
                 && Trait.CONFIRMS_WITHOUT_DISK.appliesToStore(TypedValue.name(query.store()));
         Applied answer = new Applied(
@@ -238,20 +249,42 @@ public final class ConfirmationCoordinator {
                 isFromMemory || !tracker.votesFor(query.census()),
                 tracker.isSlotVacant(from),
                 !stores.isWritten(TypedValue.twin(query.store())),
-                leases.grant(from, query, now));
-        Effect.Send send = new Effect.Send(from, Lane.DATA, answer);
-        if (isConfirmable || isFromMemory) {
-            out.add(send);
-        } else if (held.size() < MAX_HELD_ANSWERS) {
-            held.add(new HeldAnswer(position, send));
+                leases.grant(from, query, now),
+                journal.durability(position));
+        boolean needsSync = query.needsDisk() && answer.durability() == Durability.UNSYNCED;
+        // An early answer lets the caller tell a disk that hangs from a member that is silent.
+        boolean isDiskLate = !held.isEmpty() && now.nanos() - held.element().since >= RETRY_NANOS / 2;
+        if (needsSync ? isDiskLate : isConfirmable || isFromMemory) {
+            out.add(new Effect.Send(from, Lane.DATA, answer));
+        }
+        if ((needsSync || !(isConfirmable || isFromMemory)) && held.size() < MAX_HELD_ANSWERS) {
+            journal.requestSync(position);
+            held.add(new HeldAnswer(position, from, answer, now.nanos()));
         }
     }
 
-    /** Sends the answers whose state has reached the disk, and rechecks the calls. */
+    /** Records that the journal is on disk up to a position. */
     public void synced(long position, Time now, Effects out) {
         stores.journal().synced(position);
-        while (!held.isEmpty() && held.element().position <= position) {
-            out.add(held.remove().send);
+        diskAnswered(now, out);
+    }
+
+    /** Records that the disk has failed or recovered. */
+    public void storageChanged(boolean isWorking, Time now, Effects out) {
+        stores.journal().setWorking(isWorking);
+        diskAnswered(now, out);
+    }
+
+    /** Sends the answers that need wait no longer, and rechecks the calls. */
+    private void diskAnswered(Time now, Effects out) {
+        for (int left = held.size(); left > 0; left--) {
+            HeldAnswer next = held.remove();
+            Durability durability = stores.journal().durability(next.position);
+            if (durability != Durability.UNSYNCED && stores.journal().isConfirmable(next.position)) {
+                out.add(new Effect.Send(next.to, Lane.DATA, next.answer.with(next.answer.context(), durability)));
+            } else {
+                held.add(next);
+            }
         }
         groups.values().removeIf(group -> advance(group, now, out));
     }
@@ -264,13 +297,13 @@ public final class ConfirmationCoordinator {
             out.add(new Effect.Rejected(RejectReason.INVALID_RANGE, from, answer.store() + ": " + reason));
             return;
         }
-        Place place = new Place(from, answer.store());
-        Query query = inFlight.get(place);
-        if (query != null && query.number <= answer.number()) {
-            inFlight.remove(place);
-            if (now.nanos() - query.sentAt < RETRY_NANOS) {
-                leases.answeredPromptly(from, answer, now.nanos() - query.sentAt);
-            }
+        Query plain = takeAnswered(new Place(from, answer.store(), false), answer);
+        Query durable = answer.durability() == Durability.UNSYNCED
+                ? null
+                : takeAnswered(new Place(from, answer.store(), true), answer);
+        Query query = plain == null && answer.durability() == Durability.UNREPORTED ? durable : plain;
+        if (query != null && now.nanos() - query.sentAt < RETRY_NANOS) {
+            leases.answeredPromptly(from, answer, now.nanos() - query.sentAt);
         }
         groups.computeIfPresent(TypedValue.name(answer.store()), (map, group) -> {
             DotSet there = DotSet.of(answer.context());
@@ -284,6 +317,11 @@ public final class ConfirmationCoordinator {
             }
             return advance(group, now, out) ? null : group;
         });
+    }
+
+    private @Nullable Query takeAnswered(Place place, Applied answer) {
+        Query query = inFlight.get(place);
+        return query != null && query.number <= answer.number() ? inFlight.remove(place) : null;
     }
 
     /** Rechecks all calls, and plans the next tick. */
@@ -368,19 +406,51 @@ public final class ConfirmationCoordinator {
         List<Origin> votes = call.peers(members, call::isSatisfied);
         List<Origin> by = key == null ? votes : call.peers(members, progress -> progress.stored);
         boolean confirmed = read && votes.size() >= neededPeers;
-        if (confirmed && needsSeparateRead(call, neededPeers)) {
+        Durability disks = checkDisks(call, members, votes, neededPeers, needed);
+        if (confirmed && disks.counts() && needsSeparateRead(call, neededPeers)) {
             call.restartAsRead(lastQuery);
             return false;
         }
-        if (verdict == null && confirmed && stores.journal().isConfirmable(call.position)) {
+        boolean isOver = isImpossible || elapsed >= call.wanted.limit();
+        if (verdict == null && confirmed && disks.counts() && stores.journal().isConfirmable(call.position)) {
             verdict = Verdict.DONE;
-        } else if (verdict == null && (isImpossible || elapsed >= call.wanted.limit())) {
-            verdict = confirmed ? Verdict.NOT_STORED : diagnose(call, members, needed, read ? by : null);
+        } else if (verdict == null && confirmed && (isOver || disks == Durability.FAILED)) {
+            verdict = disks.counts() ? Verdict.NOT_STORED : Verdict.TOO_FEW_DISKS;
+        } else if (verdict == null && isOver) {
+            verdict = diagnose(call, members, needed, read ? by : null);
         }
         if (verdict != null) {
             out.add(new Effect.Confirmed(call.wanted.id(), verdict, new TreeSet<>(by), needed));
         }
         return verdict != null;
+    }
+
+    /** Requests this member's sync, and returns whether enough disks have a call's writes, still may, or cannot. */
+    private Durability checkDisks(
+            PendingCall call, Set<Origin> members, List<Origin> votes, int neededPeers, int needed) {
+        if (!call.needsDisks()) {
+            return Durability.UNREPORTED;
+        }
+        stores.journal().requestSync(call.position);
+        Durability own = stores.journal().durability(call.position);
+        int counting = 0;
+        int synced = 0;
+        for (Origin peer : votes) {
+            Durability there = call.durabilityAt(peer);
+            counting += there.counts() ? 1 : 0;
+            synced += there == Durability.SYNCED ? 1 : 0;
+        }
+        // A peer that reports nothing may have no disk, so it cannot stand in for this member's.
+        if ((own.counts() && counting >= neededPeers) || synced >= needed) {
+            return Durability.SYNCED;
+        }
+        int undecided = members.size() - (members.contains(self) ? 1 : 0);
+        undecided -= (int) votes.stream()
+                .filter(peer -> call.durabilityAt(peer) != Durability.UNSYNCED)
+                .count();
+        boolean isPossible =
+                own == Durability.FAILED ? synced + undecided >= needed : counting + undecided >= neededPeers;
+        return isPossible ? Durability.UNSYNCED : Durability.FAILED;
     }
 
     private boolean holdsForeignWrite(PendingCall call, Bytes key) {
@@ -439,15 +509,15 @@ public final class ConfirmationCoordinator {
         tickBy(call.startedAt + Math.min(patience, call.wanted.limit() / 2));
         call.parts.forEach(part -> links.forEach(peer -> {
             Progress progress = part.at(peer);
-            if (!call.isSatisfied(progress)) {
-                ask(call, new Place(peer, part.store), progress, now, out);
+            if (!call.isSatisfied(progress) || call.awaitsDisk(progress)) {
+                ask(call, new Place(peer, part.store, call.awaitsDisk(progress)), progress, now, out);
             }
         }));
     }
 
     private void ask(PendingCall call, Place place, Progress progress, Time now, Effects out) {
-        Query shared = inFlight.get(place);
-        if (shared != null && waitsUntil(shared.sentAt + RETRY_NANOS, now)) {
+        // A plain query is answered promptly, and its answer often suffices.
+        if (isInFlight(place, now) || (place.needsDisk && isInFlight(new Place(place.peer, place.store, false), now))) {
             return;
         }
         int repeats = progress.answers - QUICK_ANSWERS;
@@ -466,9 +536,14 @@ public final class ConfirmationCoordinator {
         }
         inFlight.put(place, new Query(++lastQuery, now.nanos()));
         Group group = groups.get(TypedValue.name(place.store()));
-        AppliedQuery query =
-                new AppliedQuery(place.store(), lastQuery, tracker.censusHash(), group == null ? 0 : group.view);
+        AppliedQuery query = new AppliedQuery(
+                place.store(), lastQuery, tracker.censusHash(), group == null ? 0 : group.view, place.needsDisk);
         out.add(new Effect.Send(place.peer(), Lane.DATA, query));
+    }
+
+    private boolean isInFlight(Place place, Time now) {
+        Query shared = inFlight.get(place);
+        return shared != null && waitsUntil(shared.sentAt + RETRY_NANOS, now);
     }
 
     void linkUp(Time now) {
@@ -487,6 +562,6 @@ public final class ConfirmationCoordinator {
         checkSoon();
         leases.clearMiss(peer);
         inFlight.keySet().removeIf(place -> place.peer().equals(peer));
-        held.removeIf(answer -> answer.send.to().equals(peer));
+        held.removeIf(answer -> answer.to.equals(peer));
     }
 }

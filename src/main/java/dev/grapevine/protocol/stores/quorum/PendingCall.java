@@ -2,8 +2,11 @@ package dev.grapevine.protocol.stores.quorum;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.DotSet;
+import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.internal.Trait;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
+import dev.grapevine.protocol.frame.Durability;
 import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.protocol.step.Input.Confirm;
 import dev.grapevine.protocol.step.Time;
@@ -52,6 +55,9 @@ final class PendingCall {
         /** Whether the peer has applied {@link Part#required}. */
         boolean stored;
 
+        /** Whether those operations are on the peer's disk. The first report of another value is final. */
+        Durability durability = Durability.UNSYNCED;
+
         int answers;
         long answeredAt;
     }
@@ -93,6 +99,9 @@ final class PendingCall {
 
     ReadLease.@Nullable Renewal renewal;
 
+    /** Whether the members that sync on request count only once the writes are on their disks. */
+    private final boolean isDurable;
+
     private long censusHash;
 
     /** The other store of a map, until it is among the {@link #parts}. */
@@ -105,6 +114,8 @@ final class PendingCall {
         this.limitFrom = startedAt;
         this.lastEarlierQuery = lastEarlierQuery;
         this.key = key;
+        this.isDurable = (wanted.what() == Confirm.What.WRITTEN || wanted.what() == Confirm.What.WRITTEN_THEN_READ)
+                && !Trait.CONFIRMS_WITHOUT_DISK.appliesToStore(TypedValue.name(wanted.store()));
         parts.add(new Part(wanted.store()));
     }
 
@@ -119,11 +130,12 @@ final class PendingCall {
     void requireState(StoreRegistry local) {
         includeTwinIf(local::isWritten);
         isSpreading = true;
-        position = local.confirmablePosition(wanted.store());
         for (Part part : parts) {
+            position = Math.max(position, local.confirmablePosition(part.store));
             part.required = DotSet.of(local.context(part.store));
             part.peers.forEach((peer, progress) -> {
                 progress.stored = false;
+                progress.durability = Durability.UNSYNCED;
                 progress.answers = 0;
             });
         }
@@ -166,8 +178,14 @@ final class PendingCall {
         }
         progress.recovered &= recovered || !isNewlyStored; // a vote for the read is none for the write
         progress.stored |= isNewlyStored;
-        progress.answers++;
-        progress.answeredAt = now.nanos();
+        if (awaitsDisk(progress) && progress.stored && (isNewlyStored || there.containsAll(part.required))) {
+            progress.durability = answer.durability();
+        }
+        // The answers to other calls must not postpone the query that waits for the disk.
+        if (!(awaitsDisk(progress) && progress.stored)) {
+            progress.answers++;
+            progress.answeredAt = now.nanos();
+        }
         isSlotVacant &= answer.knowsOnlyVoters() || !progress.recovered;
         return !ordered && !progress.caughtUp;
     }
@@ -190,7 +208,22 @@ final class PendingCall {
         return null;
     }
 
-    /** Returns whether a peer has done all that the call needs of it so far. */
+    boolean needsDisks() {
+        return isDurable && isSpreading;
+    }
+
+    boolean awaitsDisk(Progress progress) {
+        return needsDisks() && progress.durability == Durability.UNSYNCED;
+    }
+
+    /** Returns the worst of a peer's reports about the stores of the call. */
+    Durability durabilityAt(Origin peer) {
+        Durability first = parts.get(0).at(peer).durability;
+        Durability last = parts.get(parts.size() - 1).at(peer).durability;
+        return first.compareTo(last) > 0 ? first : last;
+    }
+
+    /** Returns whether a peer has done all that the call needs of it so far, apart from a sync. */
     boolean isSatisfied(Progress progress) {
         return (ordered || isRead(progress)) && (!isSpreading || isStored(progress));
     }

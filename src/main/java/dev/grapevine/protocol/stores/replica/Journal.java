@@ -1,7 +1,9 @@
 package dev.grapevine.protocol.stores.replica;
 
+import dev.grapevine.protocol.frame.Durability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.Input.Restore.Syncing;
 import dev.grapevine.protocol.step.JournalEntry;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,17 +14,29 @@ import java.util.List;
  */
 public final class Journal {
 
+    private static final int SLOTS = 1024;
+
     private List<JournalEntry> entries = new ArrayList<>();
     private boolean enabled;
-    private boolean confirmsOnDisk;
+    private Syncing syncing = Syncing.IN_BACKGROUND;
     private boolean isWorking;
     private long position;
     private long synced;
 
-    /** Starts recording; {@code onDisk} is whether this member confirms only what is on its disk. */
-    public void enable(boolean onDisk) {
-        enabled = true;
-        confirmsOnDisk = onDisk;
+    /** The position of each store's last entry, by the hash of its name. A collision costs at most a sync. */
+    private long[] lastEntries = new long[1];
+
+    /** The highest position for which a sync was requested, and that which has been passed on as an effect. */
+    private long requested;
+
+    private long emitted;
+
+    /** Starts recording. */
+    public void enable(Syncing syncing) {
+        this.enabled = true;
+        this.syncing = syncing;
+        // Under ALWAYS a vote covers all stores, because the member resumes it after a crash.
+        this.lastEntries = new long[syncing == Syncing.ON_REQUEST ? SLOTS : 1];
     }
 
     public boolean isEnabled() {
@@ -41,20 +55,29 @@ public final class Journal {
     public void add(JournalEntry entry) {
         if (enabled) {
             entries.add(entry);
-            position++;
+            lastEntries[slot(entry.store())] = ++position;
         }
     }
 
-    /** Emits the entries of this step. */
+    private int slot(String store) {
+        return store.hashCode() & (lastEntries.length - 1);
+    }
+
+    /** Emits the entries of this step, and its request for a sync. */
     public void flush(Effects out) {
         if (!entries.isEmpty()) {
             out.add(new Effect.Journaled(entries, position));
             entries = new ArrayList<>();
         }
+        if (requested > emitted) {
+            emitted = requested;
+            out.add(new Effect.SyncRequested(requested));
+        }
     }
 
-    public long position() {
-        return position;
+    /** Returns a position that covers all changes of a store. */
+    public long position(String store) {
+        return lastEntries[slot(store)];
     }
 
     public void synced(long upTo) {
@@ -63,6 +86,21 @@ public final class Journal {
 
     /** Returns whether this member may confirm the changes up to a position. */
     public boolean isConfirmable(long upTo) {
-        return !confirmsOnDisk || upTo <= synced;
+        return syncing != Syncing.ALWAYS || upTo <= synced;
+    }
+
+    /** Returns what this member reports about the changes up to a position. */
+    public Durability durability(long upTo) {
+        if (syncing != Syncing.ON_REQUEST) {
+            return Durability.UNREPORTED;
+        }
+        return upTo <= synced ? Durability.SYNCED : isWorking ? Durability.UNSYNCED : Durability.FAILED;
+    }
+
+    /** Has the changes up to a position forced to disk, if this member syncs on request. */
+    public void requestSync(long upTo) {
+        if (durability(upTo) == Durability.UNSYNCED) {
+            requested = Math.max(requested, upTo);
+        }
     }
 }

@@ -14,6 +14,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.AppliedQuery;
+import dev.grapevine.protocol.frame.Durability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effect.Confirmed;
 import dev.grapevine.protocol.step.Input.Confirm;
@@ -125,7 +126,8 @@ class ConfirmationCoordinatorTest {
 
     private List<Effect> answerWithEmptyTwin(List<Effect.Send> questions, Origin from) {
         List<Effect> effects = new ArrayList<>();
-        Applied answer = new Applied(STORE, number(questions, from), CausalContext.EMPTY, false, false, true, false);
+        Applied answer = new Applied(
+                STORE, number(questions, from), CausalContext.EMPTY, false, false, true, false, Durability.UNREPORTED);
         at.core.quorum.confirmations().answered(from, answer, at.now, effects::add);
         return effects;
     }
@@ -165,7 +167,7 @@ class ConfirmationCoordinatorTest {
         at.core.write(TWIN, Fixture.bytes("k"), value.toBytes(), at.now, effect -> {});
 
         assertThat(queried(answerWithEmptyTwin(questions, THIRD))).containsExactly(STORE, STORE, TWIN, TWIN);
-        assertThat(Fixture.sent(at.receive(PEER, new AppliedQuery(STORE, 1, 0, 0)), Applied.class))
+        assertThat(Fixture.sent(at.receive(PEER, new AppliedQuery(STORE, 1, 0, 0, false)), Applied.class))
                 .extracting(Applied::isTwinEmpty)
                 .containsExactly(false);
     }

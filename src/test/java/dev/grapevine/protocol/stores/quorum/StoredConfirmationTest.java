@@ -16,12 +16,14 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.AppliedQuery;
+import dev.grapevine.protocol.frame.Durability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effect.Confirmed;
 import dev.grapevine.protocol.step.Effect.Confirmed.Verdict;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Input.Confirm;
 import dev.grapevine.protocol.step.Input.Confirm.What;
+import dev.grapevine.protocol.step.Input.Restore.Syncing;
 import dev.grapevine.protocol.stores.Fixture;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,7 +43,10 @@ class StoredConfirmationTest {
     private static Fixture start(boolean confirmsOnDisk) {
         Fixture started = new Fixture(AntiEntropySettings.defaults());
         started.core.present(MEMBERS);
-        started.core.restore(new Input.Restore(List.of(), confirmsOnDisk), started.now, effect -> {});
+        started.core.restore(
+                new Input.Restore(List.of(), confirmsOnDisk ? Syncing.ALWAYS : Syncing.IN_BACKGROUND),
+                started.now,
+                effect -> {});
         started.linkUp(PEER);
         return started;
     }
@@ -51,7 +56,7 @@ class StoredConfirmationTest {
     }
 
     private List<Applied> query(Origin from, String store, long number) {
-        return sent(at.receive(from, new AppliedQuery(store, number, 0, 0)), Applied.class);
+        return sent(at.receive(from, new AppliedQuery(store, number, 0, 0, false)), Applied.class);
     }
 
     private List<Effect> synced(long position) {
@@ -97,11 +102,11 @@ class StoredConfirmationTest {
         assertThat(query(PEER, STORE, 2)).isEmpty();
 
         assertThat(sent(synced(1), Applied.class))
-                .containsExactly(new Applied(STORE, 1, upTo(PEER, 1), true, false, true, false));
+                .containsExactly(new Applied(STORE, 1, upTo(PEER, 1), true, false, true, false, Durability.UNREPORTED));
         assertThat(sent(synced(2), Applied.class))
-                .containsExactly(new Applied(STORE, 2, upTo(PEER, 2), true, false, true, false));
+                .containsExactly(new Applied(STORE, 2, upTo(PEER, 2), true, false, true, false, Durability.UNREPORTED));
         assertThat(query(PEER, STORE, 3))
-                .containsExactly(new Applied(STORE, 3, upTo(PEER, 2), true, false, true, false));
+                .containsExactly(new Applied(STORE, 3, upTo(PEER, 2), true, false, true, false, Durability.UNREPORTED));
     }
 
     @Test
@@ -109,7 +114,7 @@ class StoredConfirmationTest {
         at = start(false);
         at.write("k", "v");
         assertThat(query(PEER, STORE, 1))
-                .containsExactly(new Applied(STORE, 1, upTo(SELF, 1), true, false, true, false));
+                .containsExactly(new Applied(STORE, 1, upTo(SELF, 1), true, false, true, false, Durability.UNREPORTED));
         assertThat(verdicts(confirm(1, 1, What.WRITTEN))).containsExactly(new Confirmed(1, Verdict.DONE, Set.of(), 1));
     }
 
@@ -120,7 +125,8 @@ class StoredConfirmationTest {
         TypedValue present = new TypedValue(6, true, TypedValue.FOR_EVER, bytes("v"));
         at.core.write(online, bytes("ann"), present.toBytes(), at.now, effect -> {});
         assertThat(query(PEER, online, 1))
-                .containsExactly(new Applied(online, 1, upTo(SELF, 1), true, false, true, false));
+                .containsExactly(
+                        new Applied(online, 1, upTo(SELF, 1), true, false, true, false, Durability.UNREPORTED));
     }
 
     @Test
