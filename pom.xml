@@ -1092,7 +1092,7 @@
             dev.grapevine.protocol.stores, dev.grapevine.protocol.stores.quorum, dev.grapevine.protocol.stores.readiness,
             dev.grapevine.protocol.stores.replica, dev.grapevine.protocol.topics, dev.grapevine.protocol.topics.backpressure,
             dev.grapevine.protocol.topics.causal, dev.grapevine.protocol.topics.inbound, dev.grapevine.protocol.topics.outbound,
-            dev.grapevine.protocol.topics.replay, dev.grapevine.protocol.topics.stream, dev.grapevine.protocol.writes,
+            dev.grapevine.protocol.topics.replay, dev.grapevine.protocol.topics.stream, dev.grapevine.protocol.time, dev.grapevine.protocol.writes,
             dev.grapevine.runtime, dev.grapevine.runtime.call, dev.grapevine.runtime.cluster, dev.grapevine.runtime.ingress, dev.grapevine.runtime.lease,
             dev.grapevine.runtime.limit,
             dev.grapevine.runtime.link, dev.grapevine.runtime.node, dev.grapevine.runtime.storage, dev.grapevine.runtime.store,
@@ -1107,6 +1107,7 @@
             <exclude>dev/grapevine/protocol/frame/Affiliation.java</exclude>
             <exclude>dev/grapevine/protocol/frame/AntiEntropyFrame.java</exclude>
             <exclude>dev/grapevine/protocol/frame/CallMessage.java</exclude>
+            <exclude>dev/grapevine/protocol/frame/ClockFrame.java</exclude>
             <exclude>dev/grapevine/protocol/frame/ContextFrame.java</exclude>
             <exclude>dev/grapevine/protocol/frame/DisseminationFrame.java</exclude>
             <exclude>dev/grapevine/protocol/frame/EpidemicFrame.java</exclude>

@@ -283,6 +283,11 @@ final class DefaultGrapevine implements Grapevine {
     }
 
     @Override
+    public Duration clockCorrection() {
+        return Duration.ofMillis(config.environment().clock().correction());
+    }
+
+    @Override
     public NodeHealth currentHealth() {
         return views.health().get();
     }

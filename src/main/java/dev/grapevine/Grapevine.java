@@ -313,6 +313,13 @@ public interface Grapevine extends AutoCloseable {
     int maxLinks();
 
     /**
+     * Returns what this node adds to its system clock, for expiry, jobs, scheduled tasks and timestamps. That is zero,
+     * unless the clock is more than a minute away from the other members', or has jumped that far and has yet to be
+     * compared with theirs.
+     */
+    Duration clockCorrection();
+
+    /**
      * Streams the adaptive rates of gossip and topic repair, with the reasons for them. {@link Tuning#explanation()}
      * summarizes each decision in a sentence.
      *

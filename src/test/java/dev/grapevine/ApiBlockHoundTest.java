@@ -175,6 +175,7 @@ class ApiBlockHoundTest {
                 emits(key -> node.currentHealth()),
                 emits(key -> node.links()),
                 emits(key -> node.maxLinks()),
+                emits(key -> node.clockCorrection()),
                 emits(key -> node.tuning()),
                 emits(key -> node.quorum()),
                 emits(key -> node.currentQuorum()),

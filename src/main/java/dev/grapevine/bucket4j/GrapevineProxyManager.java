@@ -4,6 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.limit.BucketStore;
 import io.github.bucket4j.Bandwidth;
 import io.github.bucket4j.BucketExceptions;
+import io.github.bucket4j.TimeMeter;
 import io.github.bucket4j.distributed.ExpirationAfterWriteStrategy;
 import io.github.bucket4j.distributed.expiration.BasedOnTimeForRefillingBucketUpToMaxExpirationAfterWriteStrategy;
 import io.github.bucket4j.distributed.proxy.AbstractProxyManager;
@@ -46,7 +47,8 @@ public final class GrapevineProxyManager extends AbstractProxyManager<String> {
 
     private GrapevineProxyManager(Builder builder) {
         super(builder.getClientSideConfig());
-        this.store = builder.grapevine.bucketStore("bucket4j", GrapevineProxyManager::apply);
+        Grapevine node = builder.grapevine;
+        this.store = node.bucketStore("bucket4j", (bucket, command) -> apply(bucket, command, node.clockCorrection()));
         this.timeout = builder.getRequestTimeoutNanos().map(Duration::ofNanos).orElse(null);
     }
 
@@ -83,12 +85,12 @@ public final class GrapevineProxyManager extends AbstractProxyManager<String> {
         }
     }
 
-    private static byte[] apply(BucketStore.Bucket bucket, byte[] command) {
+    private static byte[] apply(BucketStore.Bucket bucket, byte[] command, Duration correction) {
         if (command.length == 0) {
             bucket.set(REMOVE, 0);
             return REMOVE;
         }
-        return new AbstractBinaryTransaction(command) {
+        return new AbstractBinaryTransaction(correction.isZero() ? command : dated(command, correction)) {
             @Override
             public boolean exists() {
                 return bucket.state() != null;
@@ -108,6 +110,23 @@ public final class GrapevineProxyManager extends AbstractProxyManager<String> {
                 bucket.set(bytes, millis < 0 ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(millis));
             }
         }.execute();
+    }
+
+    /** Bucket4j reads the system clock unless the request has a time. */
+    private static byte[] dated(byte[] command, Duration correction) {
+        try {
+            Request<?> request = Request.SERIALIZATION_HANDLE.deserialize(
+                    DataOutputSerializationAdapter.INSTANCE, new DataInputStream(new ByteArrayInputStream(command)));
+            return request.getClientSideTime() != null
+                    ? command
+                    : encode(new Request<>(
+                            request.getCommand(),
+                            request.getBackwardCompatibilityVersion(),
+                            TimeMeter.SYSTEM_MILLISECONDS.currentTimeNanos() + correction.toNanos(),
+                            request.getExpirationStrategy()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static boolean expiresWhenFull(ExpirationAfterWriteStrategy expiry) {

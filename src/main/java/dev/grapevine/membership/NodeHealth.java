@@ -19,9 +19,9 @@ import java.util.List;
  *     same operations; at most {@value #MAX_DIVERGED}. Any entry indicates a fault
  * @param relayed the sorted members that have no direct link to this node, for example because of a firewall or NAT, so
  *     that their traffic is relayed. In partial-view mode, only those that it has needed
- * @param clocksAhead the members whose wall clocks are ahead of this node's by more than
- *     {@code AntiEntropySettings.maxDrift} (60 s), judged by their map writes in the last minute. Many entries suggest
- *     that the local clock is behind
+ * @param clocksAhead the sorted members whose system clocks are more than a minute ahead of the time that this node
+ *     uses, among its linked peers and itself
+ * @param clocksBehind likewise, those whose clocks are behind
  */
 public record NodeHealth(
         int score,
@@ -30,7 +30,8 @@ public record NodeHealth(
         boolean linksFlapping,
         List<String> diverged,
         List<Member> relayed,
-        List<Member> clocksAhead) {
+        List<Member> clocksAhead,
+        List<Member> clocksBehind) {
 
     /** The worst score. */
     public static final int MAX_SCORE = 8;
@@ -54,5 +55,18 @@ public record NodeHealth(
         diverged = List.copyOf(diverged);
         relayed = List.copyOf(relayed);
         clocksAhead = List.copyOf(clocksAhead);
+        clocksBehind = List.copyOf(clocksBehind);
+    }
+
+    /** Creates the health of a node that knows of no clock that is behind. */
+    public NodeHealth(
+            int score,
+            boolean isolated,
+            List<Member> flapping,
+            boolean linksFlapping,
+            List<String> diverged,
+            List<Member> relayed,
+            List<Member> clocksAhead) {
+        this(score, isolated, flapping, linksFlapping, diverged, relayed, clocksAhead, List.of());
     }
 }

@@ -1,13 +1,9 @@
 package dev.grapevine.protocol;
 
-import dev.grapevine.membership.Member;
-import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Phase;
 import dev.grapevine.protocol.step.Time;
-import java.util.ArrayList;
-import java.util.List;
 
 /**
  * Runs the cores that have work: at the end of a step those that its input touched, and at a tick those that are due.
@@ -92,6 +88,7 @@ final class CoreScheduler {
     private void settleMembership(Input input, Time now) {
         cores.departure.advance(input, now, out);
         cores.joins.settle();
+        cores.health.clocks(cores.clocks.ahead(), cores.clocks.behind());
         cores.health.settle(
                 cores.swim.healthScore(), Math.max(0, cores.peers.present().size() - 1), now, out);
         cores.swim.watchNeighbours(cores.overlay.isPartial());
@@ -190,13 +187,7 @@ final class CoreScheduler {
         cores.topics.rest(cores.swim.isCalm(), now, out);
         cores.tailLoss.check(cores.peers, now.nanos());
         cores.health.diverged(cores.stores.registry().diverged());
-        List<Member> clocksAhead = new ArrayList<>();
-        for (Origin origin : cores.stores.clocks().members(now)) {
-            if (cores.peers.isPresent(origin)) {
-                clocksAhead.add(cores.peers.present().get(origin));
-            }
-        }
-        cores.health.clocksAhead(clocksAhead);
+        cores.clocks.tick(now);
         cores.tuner.tick(cores.peers.linked().size(), now, out);
         cores.indexes.tick(
                 cores.overlay.isPartial(),

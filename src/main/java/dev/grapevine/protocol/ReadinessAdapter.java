@@ -34,6 +34,11 @@ record ReadinessAdapter(Cores cores) implements ReadinessCore.Membership {
     }
 
     @Override
+    public boolean isComparingClocks() {
+        return cores.clocks.isComparing();
+    }
+
+    @Override
     public void retrySoon(Time now) {
         cores.overlay.retrySoon(now, cores.out);
     }

@@ -12,7 +12,7 @@ import reactor.core.publisher.Mono;
  * different members all count.
  *
  * <p>Clock skew shifts the end of a window. Additions from a member whose clock is more than a minute ahead may be
- * ignored.
+ * ignored, unless it is {@linkplain dev.grapevine.Grapevine#clockCorrection() corrected}.
  *
  * <p>Applications should not implement this interface: later releases may add methods to it.
  *

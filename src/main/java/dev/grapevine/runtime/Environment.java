@@ -17,7 +17,7 @@ import reactor.core.scheduler.Scheduler;
  *     {@code answers}, so that user code that runs when a publish call completes cannot delay a leave beyond its
  *     timeout
  * @param nanos the monotonic clock, in nanoseconds
- * @param wallMillis the wall clock, in milliseconds since the Unix epoch
+ * @param clock the wall clock, which serves one node at a time
  * @param random the source of randomness; used only on the transport's event loop
  */
 public record Environment(
@@ -25,8 +25,24 @@ public record Environment(
         Scheduler answers,
         Scheduler lifecycle,
         LongSupplier nanos,
-        LongSupplier wallMillis,
+        NodeClock clock,
         RandomGenerator random) {
+
+    /** Creates an environment from a system clock, in milliseconds since the Unix epoch. */
+    public Environment(
+            Scheduler delivery,
+            Scheduler answers,
+            Scheduler lifecycle,
+            LongSupplier nanos,
+            LongSupplier systemMillis,
+            RandomGenerator random) {
+        this(delivery, answers, lifecycle, nanos, new NodeClock(nanos, systemMillis), random);
+    }
+
+    /** {@return the corrected wall clock, in milliseconds since the Unix epoch} */
+    public LongSupplier wallMillis() {
+        return clock::wallMillis;
+    }
 
     /**
      * Returns the current time.
@@ -34,6 +50,6 @@ public record Environment(
      * @return one reading of each clock
      */
     public Time now() {
-        return new Time(nanos.getAsLong(), wallMillis.getAsLong());
+        return clock.now();
     }
 }

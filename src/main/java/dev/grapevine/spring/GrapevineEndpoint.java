@@ -98,7 +98,8 @@ final class GrapevineEndpoint {
             boolean linksFlapping,
             List<String> diverged,
             List<MemberView> relayed,
-            List<MemberView> clocksAhead) {
+            List<MemberView> clocksAhead,
+            List<MemberView> clocksBehind) {
 
         static HealthView of(NodeHealth health) {
             return new HealthView(
@@ -108,7 +109,8 @@ final class GrapevineEndpoint {
                     health.linksFlapping(),
                     health.diverged(),
                     health.relayed().stream().map(MemberView::of).toList(),
-                    health.clocksAhead().stream().map(MemberView::of).toList());
+                    health.clocksAhead().stream().map(MemberView::of).toList(),
+                    health.clocksBehind().stream().map(MemberView::of).toList());
         }
     }
 

@@ -111,6 +111,11 @@ public final class GrapevineHealthIndicator extends AbstractReactiveHealthIndica
                     "clocksAhead",
                     health.clocksAhead().stream().map(Member::name).toList());
         }
+        if (!health.clocksBehind().isEmpty()) {
+            builder.withDetail(
+                    "clocksBehind",
+                    health.clocksBehind().stream().map(Member::name).toList());
+        }
         if (!health.diverged().isEmpty()) {
             builder.withDetail("diverged", health.diverged());
         }

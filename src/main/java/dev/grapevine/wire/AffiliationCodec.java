@@ -29,6 +29,7 @@ public final class AffiliationCodec {
         out.writeByte(LISTINGS.indexOf(affiliation.listing()));
         writeLongs(out, affiliation.seeds(), Affiliation.MAX_SEEDS, "seeds");
         out.writeVarint(affiliation.uptimeMillis(), "uptime");
+        out.writeVarint(affiliation.systemMillis(), "system clock");
         return out.toBytes();
     }
 
@@ -48,7 +49,8 @@ public final class AffiliationCodec {
                 expected,
                 listing < LISTINGS.size() ? LISTINGS.get(listing) : Listing.NONE,
                 readLongs(in, Affiliation.MAX_SEEDS, "seeds"),
-                in.remaining() > 0 ? in.readVarint("uptime") : 0);
+                in.remaining() > 0 ? in.readVarint("uptime") : 0,
+                in.remaining() > 0 ? in.readVarint("system clock") : 0);
     }
 
     private static void writeLongs(WireWriter out, List<Long> values, int max, String field) {

@@ -3,6 +3,7 @@ package dev.grapevine.wire;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.CallSegment;
+import dev.grapevine.protocol.frame.ClockFrame;
 import dev.grapevine.protocol.frame.ContextFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.EpidemicFrame;
@@ -80,6 +81,8 @@ public final class FrameCodec {
             AntiEntropyWire.write(writer, list);
         } else if (frame instanceof Relayed relayed) {
             write(relayed);
+        } else if (frame instanceof ClockFrame clock) {
+            ClockWire.write(writer, clock);
         }
     }
 
@@ -219,6 +222,8 @@ public final class FrameCodec {
             case FrameType.VERDICTS -> EpidemicWire.readVerdicts(in);
             case FrameType.TREE_UPDATE -> EpidemicWire.readTreeUpdate(in);
             case FrameType.CALL_SEGMENT -> CallWire.read(in);
+            case FrameType.CLOCK_QUERY -> ClockWire.readQuery(in);
+            case FrameType.CLOCK_ANSWER -> ClockWire.readAnswer(in);
             default -> null;
         };
     }

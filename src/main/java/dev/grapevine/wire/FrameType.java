@@ -77,5 +77,8 @@ final class FrameType {
     static final int SETTLED_ANSWER = 0x72;
     static final int IDLE_SUMMARY = 0x73;
 
+    static final int CLOCK_QUERY = 0x78;
+    static final int CLOCK_ANSWER = 0x79;
+
     private FrameType() {}
 }

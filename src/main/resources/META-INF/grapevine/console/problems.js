@@ -31,7 +31,8 @@ const HEALTH = {
     'Rewrite the key that the log names, or restart the instance.'],
   flapping: ({flapping}) => flapping && [warning, `The connection to ${list(flapping)} is lost repeatedly on @.`, 'Check the load, memory and network at both ends.'],
   probes: ({score, isolated}) => score >= THRESHOLDS.HEALTH_SCORE && !isolated && [warning, 'Probes keep failing on @.', 'Check for CPU throttling, long garbage collections and packet loss.'],
-  clocks: ({clocksAhead}) => clocksAhead && [warning, `The clock of ${list(clocksAhead)} is over a minute ahead of that of @.`, 'Synchronize the clocks.'],
+  clocks: ({clocksAhead = [], clocksBehind = []}) => clocksAhead.length + clocksBehind.length > 0 &&
+    [warning, `The clock of ${list([...clocksAhead, ...clocksBehind])} is over a minute off, as seen by @.`, 'Synchronize the clocks.'],
   certificate: ({certificateDaysLeft: days}) => days < THRESHOLDS.CERTIFICATE_DAYS && [days < THRESHOLDS.CERTIFICATE_CRITICAL_DAYS ? critical : warning,
     `The certificate of @ ${days < 0 ? 'has expired' : `expires within ${count(days + 1, 'day')}`}.`, 'Renew it. Peers refuse an expired certificate.']
 };

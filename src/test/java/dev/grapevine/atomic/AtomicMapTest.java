@@ -1,6 +1,5 @@
 package dev.grapevine.atomic;
 
-import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -142,8 +141,8 @@ class AtomicMapTest {
     @Test
     void aKeyThatAFastClockHasFoundExpiredStaysAbsent() {
         AtomicCluster atomic = AtomicCluster.of(3);
-        atomic.cluster().faults().clock(2, ofMinutes(10));
-        atomic.await(atomic.map(0).put("key", 1L, ofMinutes(5)));
+        atomic.cluster().faults().clock(2, ofSeconds(50));
+        atomic.await(atomic.map(0).put("key", 1L, ofSeconds(100)));
 
         atomic.advanceSeconds(60);
         assertThat(atomic.await(atomic.map(1).get("key")))
@@ -156,7 +155,7 @@ class AtomicMapTest {
     @Test
     void aReaderWithAWrongClockDoesNotPurgeTheReceiptsOfARemovedKey() {
         AtomicCluster atomic = AtomicCluster.of(3);
-        atomic.cluster().faults().clock(2, ofMinutes(10));
+        atomic.cluster().faults().clock(2, ofSeconds(55));
         atomic.await(atomic.map(0).put("key", 1L).then(atomic.map(0).remove("key")));
 
         assertThat(atomic.await(atomic.map(2).get("key"))).isNull();

@@ -94,6 +94,21 @@ class GrapevineProxyManagerTest {
         assertThat(await(bucket(1, "paid", perSecond(50)).getAvailableTokens())).isEqualTo(510);
     }
 
+    /** Bucket4j reads the real clock, which the simulator does not set, so here a correction moves the time ahead. */
+    @Test
+    void aBucketRefillsByTheCorrectedClockOfItsOwner() {
+        await(bucket(0, "ann", LIMIT).tryConsume(100));
+
+        for (int member = 0; member < 3; member++) {
+            cluster.faults().clock(member, ofDays(-7).minusHours(1));
+            await(bucket(0, "ann", LIMIT).tryConsume(1));
+            cluster.faults().clock(member, Duration.ZERO);
+            cluster.advance(ofSeconds(2));
+        }
+
+        assertThat(await(bucket(0, "ann", LIMIT).getAvailableTokens())).isBetween(4L, 6L);
+    }
+
     @Test
     void theRequestTimeoutEndsCallsToAFrozenMember() {
         managers.put(

@@ -265,8 +265,9 @@ class ScheduleTest {
     @Test
     void aRecordFromAClockFarAheadIsReportedAndCanBeDropped() {
         start();
-        cluster.faults().clock(0, ofDays(365));
+        List.of(0, 1, 2).forEach(member -> cluster.faults().clock(member, ofDays(365)));
         cluster.advance(ofSeconds(11));
+        List.of(0, 1, 2).forEach(member -> cluster.faults().clock(member, Duration.ZERO));
         stop(0);
         int runs = planned.size();
 

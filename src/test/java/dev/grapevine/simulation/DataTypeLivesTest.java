@@ -113,11 +113,14 @@ class DataTypeLivesTest {
     @ValueSource(ints = {-3600, 3600})
     void aWrongClockHidesOnlyAtItsOwnMemberAndOnlyAsLongAsItIsWrong(int secondsAhead) {
         SimulatedCluster cluster = start(2);
+        // Two members whose clocks have never agreed cannot tell which one is wrong.
+        cluster.faults()
+                .crash(0)
+                .crash(1)
+                .clock(0, Duration.ofSeconds(secondsAhead))
+                .restart(0)
+                .restart(1);
         leases(cluster.node(1)).put("k", "v", Duration.ofMinutes(10)).subscribe();
-        cluster.advance(Duration.ofSeconds(1));
-        assertThat(leases(cluster.node(0)).get("k")).isEqualTo("v");
-
-        cluster.faults().clock(0, Duration.ofSeconds(secondsAhead));
         cluster.advance(Duration.ofMinutes(2));
         assertThat(leases(cluster.node(0)).containsKey("k")).isEqualTo(secondsAhead < 0);
         assertThat(leases(cluster.node(1)).get("k")).isEqualTo("v");

@@ -75,6 +75,8 @@ class WrongClockTest {
         map(cluster, 1).put("k", "new").subscribe();
         cluster.advance(Duration.ofSeconds(90));
         assertThat(map(cluster, 0).get("k")).isEqualTo("new");
+        cluster.faults().clock(0, Duration.ZERO);
+        cluster.advance(SECONDS);
         assertThat(cluster.node(1).currentHealth().clocksAhead()).isEmpty();
         assertThat(map(cluster, 1).get("k")).isEqualTo("new");
     }

@@ -86,6 +86,24 @@ class GrapevineHealthIndicatorTest {
     }
 
     @Test
+    void theDetailsNameWrongClocks() {
+        grapevine.in(JoinState.JOINED);
+        grapevine.health = new NodeHealth(
+                0,
+                false,
+                List.of(),
+                false,
+                List.of(),
+                List.of(),
+                List.of(FakeGrapevine.member(2, "fast")),
+                List.of(FakeGrapevine.member(3, "slow")));
+
+        assertThat(health().getDetails())
+                .containsEntry("clocksAhead", List.of("fast"))
+                .containsEntry("clocksBehind", List.of("slow"));
+    }
+
+    @Test
     void aNodeThatIsBeingFilledIsOutOfServiceAndSaysWhatItWaitsFor() {
         grapevine.in(JoinState.JOINED);
         grapevine.sync = InitialSyncs.of(InitialSync.Stage.SYNCING, List.of("carts"), 5, 9);

@@ -50,6 +50,11 @@ abstract class StubGrapevine implements Grapevine {
     }
 
     @Override
+    public Duration clockCorrection() {
+        return Duration.ZERO;
+    }
+
+    @Override
     public Flux<Comparison> comparisons() {
         return Flux.empty();
     }

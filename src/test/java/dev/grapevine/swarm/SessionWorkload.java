@@ -7,6 +7,7 @@ import static dev.grapevine.spring.session.SimulatedRepository.id;
 import dev.grapevine.protocol.peer.ReadLease;
 import dev.grapevine.simulation.SimulationRandom;
 import dev.grapevine.spring.session.SimulatedRepository;
+import dev.grapevine.spring.web.WallClock;
 import dev.grapevine.swarm.Audit.Waiver;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -78,7 +79,7 @@ final class SessionWorkload extends ReadLeaseWorkload {
                 instance,
                 new SimulatedRepository(
                         instance.node,
-                        instance.scheduler,
+                        new WallClock(instance.scheduler, () -> run.clocks.error(instance.host), () -> {}),
                         true,
                         (session, event) -> onEvent(instance, session, event)));
     }
@@ -201,7 +202,7 @@ final class SessionWorkload extends ReadLeaseWorkload {
                 error <= 0,
                 () -> reader + " at " + now() + " is off by " + error + " ms for " + session,
                 Audit.upTo(
-                        "a clock was wrong by as much",
+                        Clocks.UNCORRECTED,
                         () -> error
                                 <= run.clockSkew()
                                         + run.clocks.errorSince(session.accessedAt - SHORT_TIMEOUT.toMillis())),

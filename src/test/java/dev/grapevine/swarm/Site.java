@@ -11,6 +11,7 @@ import dev.grapevine.spring.web.MergedStream;
 import dev.grapevine.spring.web.WallClock;
 import dev.grapevine.topic.Topic;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -40,8 +41,11 @@ final class Site {
     Site(Instance instance, GrapevineStreamsProperties settings, long clockError, Timeline timeline) {
         this.instance = instance;
         flags = instance.node.map(FLAGS, Codecs.utf8());
-        streams = new BrowserStreams(
-                instance.node, settings, new WallClock(instance.scheduler, EPOCH + clockError, () -> {}), null);
+        // The streams meet the errors of the host's clock that the node corrects, besides their own.
+        LongSupplier offset =
+                () -> EPOCH + clockError - instance.node.clockCorrection().toMillis();
+        streams =
+                new BrowserStreams(instance.node, settings, new WallClock(instance.scheduler, offset, () -> {}), null);
         news = streams.of(topic("news"));
         notices = streams.keyed(topic("notices"), notice -> notice.substring(notice.lastIndexOf(' ') + 1));
         streams.start();

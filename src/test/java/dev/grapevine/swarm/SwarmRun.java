@@ -67,7 +67,7 @@ final class SwarmRun {
         this.plan = plan;
         cluster = startCluster(policy);
         timeline = new Timeline(cluster, plan);
-        clocks = new Clocks(cluster, plan);
+        clocks = new Clocks(cluster, plan, timeline);
         seeds = new SeedModel(plan, timeline);
         voters = new VoterModel(plan, timeline, seeds);
         contacts = new ContactModel(timeline, SeedModel.hosts(plan));

@@ -19,11 +19,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class AffiliationCodecTest {
 
     private static final Affiliation EXAMPLE =
-            new Affiliation(List.of(7L), new Origin(new MemberId(1, 2), 3), Listing.CONFIRMED, List.of(-1L), 9);
+            new Affiliation(List.of(7L), new Origin(new MemberId(1, 2), 3), Listing.CONFIRMED, List.of(-1L), 9, 5);
 
     @Test
     void theLayoutIsAsSpecified() {
-        Bytes specified = hex("01 0000000000000007 01 0000000000000001 0000000000000002 03 03 01 ffffffffffffffff 09");
+        Bytes specified =
+                hex("01 0000000000000007 01 0000000000000001 0000000000000002 03 03 01 ffffffffffffffff 09 05");
         assertThat(AffiliationCodec.encode(EXAMPLE)).isEqualTo(specified);
         assertThat(AffiliationCodec.decode(specified)).isEqualTo(EXAMPLE);
     }
@@ -39,13 +40,19 @@ class AffiliationCodecTest {
 
     @Test
     void listingsAndFieldsOfLaterVersionsAreIgnored() {
-        assertThat(AffiliationCodec.decode(hex("00 00 ff 00 0102")))
-                .isEqualTo(new Affiliation(List.of(), null, Listing.NONE, List.of(), 1));
+        assertThat(AffiliationCodec.decode(hex("00 00 ff 00 010203")))
+                .isEqualTo(new Affiliation(List.of(), null, Listing.NONE, List.of(), 1, 2));
     }
 
     @Test
     void theUptimeOfAnEarlierVersionIsUnknown() {
         assertThat(AffiliationCodec.decode(hex("00 00 00 00")).uptimeMillis()).isZero();
+    }
+
+    @Test
+    void theClockOfAnEarlierVersionIsUnknown() {
+        assertThat(AffiliationCodec.decode(hex("00 00 00 00 09")).systemMillis())
+                .isZero();
     }
 
     @ParameterizedTest

@@ -39,6 +39,7 @@ import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallMessage.Status;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.frame.CallSegment;
+import dev.grapevine.protocol.frame.ClockFrame;
 import dev.grapevine.protocol.frame.ContextFrame;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
@@ -355,6 +356,7 @@ class GoldenFramesTest {
                 List.of(new StateChunk("flags", 77, null, null, List.of(), forgetful)));
         frames.put("call-segment-with-every-status", List.of(everyStatus()));
         frames.put("interest", everyInterest());
+        frames.put("clocks", List.of(new ClockFrame.Query(-2, 300), new ClockFrame.Answer(-2, 300, 7, true)));
         frames.putAll(framesWithHeaders());
         frames.put("batch", List.of(new Ack(1, List.of()), new StateOffer("flags"), new Pull(A, "chat", 2, 3)));
         return frames;

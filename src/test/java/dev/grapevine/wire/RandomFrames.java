@@ -18,6 +18,7 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.frame.CallSegment;
+import dev.grapevine.protocol.frame.ClockFrame;
 import dev.grapevine.protocol.frame.ContextFrame;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
@@ -96,6 +97,8 @@ final class RandomFrames {
                 () -> new DisseminationFrame.Prune(origin()),
                 () -> new Credit(name(), number(), new Demand(number(), number(), random.nextBoolean())),
                 () -> new CreditRequest(name()),
+                () -> new ClockFrame.Query(random.nextLong(), random.nextLong()),
+                () -> new ClockFrame.Answer(random.nextLong(), random.nextLong(), number(), random.nextBoolean()),
                 () -> new Interest(
                         name(),
                         Interest.Kind.values()[random.nextInt(Interest.Kind.values().length)],

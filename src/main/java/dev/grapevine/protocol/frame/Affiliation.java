@@ -12,10 +12,16 @@ import org.jspecify.annotations.Nullable;
  * @param listing how the dialler's seeds list the dialled address
  * @param seeds the hashes of the dialler's seed addresses
  * @param uptimeMillis how long ago the member began to join, or 0 if that is unknown
+ * @param systemMillis the member's system clock, or 0 if that is unknown
  * @hidden
  */
 public record Affiliation(
-        List<Long> lineage, @Nullable Origin expected, Listing listing, List<Long> seeds, long uptimeMillis) {
+        List<Long> lineage,
+        @Nullable Origin expected,
+        Listing listing,
+        List<Long> seeds,
+        long uptimeMillis,
+        long systemMillis) {
 
     public static final int MAX_LINEAGE = 32;
     public static final int MAX_SEEDS = 256;

@@ -9,7 +9,8 @@ public sealed interface Frame
                 AntiEntropyFrame,
                 StoreList,
                 EpidemicFrame,
-                CallSegment {
+                CallSegment,
+                ClockFrame {
 
     /**
      * Returns an upper estimate of the encoded size, which is used to bound queues and batches.

@@ -47,6 +47,7 @@ public final class HealthCore {
     private List<String> diverged = List.of();
     private List<Member> relayed = List.of();
     private List<Member> clocksAhead = List.of();
+    private List<Member> clocksBehind = List.of();
 
     /** Whether a tracked member has failed or changed since the last evaluation. */
     private boolean unsettled;
@@ -132,12 +133,14 @@ public final class HealthCore {
     }
 
     /**
-     * Sets the members whose wall clocks are ahead of the local one.
+     * Sets the members whose system clocks are wrong.
      *
-     * @param members all such members, sorted
+     * @param ahead those that are ahead, sorted
+     * @param behind those that are behind, sorted
      */
-    public void clocksAhead(List<Member> members) {
-        clocksAhead = members;
+    public void clocks(List<Member> ahead, List<Member> behind) {
+        clocksAhead = ahead;
+        clocksBehind = behind;
     }
 
     /**
@@ -155,7 +158,8 @@ public final class HealthCore {
                 && isolated == reported.isolated()
                 && areEqual(diverged, reported.diverged())
                 && areEqual(relayed, reported.relayed())
-                && areEqual(clocksAhead, reported.clocksAhead());
+                && areEqual(clocksAhead, reported.clocksAhead())
+                && areEqual(clocksBehind, reported.clocksBehind());
         if (same && !historyChanged) {
             return; // the common case, which keeps a step cheap
         }
@@ -174,7 +178,8 @@ public final class HealthCore {
         }
         flapping.sort(Comparator.comparing(Member::id));
         boolean linksFlapping = flappingLinks > 0 && 2 * flappingLinks >= others;
-        NodeHealth health = new NodeHealth(score, isolated, flapping, linksFlapping, diverged, relayed, clocksAhead);
+        NodeHealth health =
+                new NodeHealth(score, isolated, flapping, linksFlapping, diverged, relayed, clocksAhead, clocksBehind);
         if (!health.equals(reported)) {
             reported = health;
             out.add(new Effect.HealthChanged(health));

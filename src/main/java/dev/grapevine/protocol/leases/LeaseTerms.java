@@ -34,7 +34,7 @@ public record LeaseTerms(Quorum rule, long leaseTime) {
 
     /** Uses both clocks, since the monotonic one may stand still while a virtual machine is suspended. */
     public long remaining(Time confirmedAt, Time now) {
-        long byWallClock = (now.wallMillis() - confirmedAt.wallMillis()) * 1_000_000;
+        long byWallClock = (now.systemMillis() - confirmedAt.systemMillis()) * 1_000_000;
         return validity() - Math.max(now.nanos() - confirmedAt.nanos(), byWallClock);
     }
 }

@@ -80,13 +80,14 @@ public final class DeploymentGuard {
 
     /** Returns the affiliation for a dial or, without an address, for the answer to one. */
     public Affiliation affiliation(@Nullable Address dialled, long uptimeMillis, Time now) {
+        long clock = Math.max(0, now.systemMillis());
         DialTarget target = dialled == null ? null : targets.get(dialled);
         if (target == null) {
-            return new Affiliation(List.copyOf(lineage), null, Listing.NONE, List.of(), uptimeMillis);
+            return new Affiliation(List.copyOf(lineage), null, Listing.NONE, List.of(), uptimeMillis, clock);
         }
         Listing listing = listing(target, now.nanos());
         target.tentative = listing == Listing.TENTATIVE;
-        return new Affiliation(List.copyOf(lineage), target.member, listing, List.copyOf(seeds), uptimeMillis);
+        return new Affiliation(List.copyOf(lineage), target.member, listing, List.copyOf(seeds), uptimeMillis, clock);
     }
 
     private Listing listing(@Nullable DialTarget target, long now) {

@@ -5,6 +5,13 @@ package dev.grapevine.protocol.step;
  *
  * @hidden
  * @param nanos the monotonic time in nanoseconds, from an arbitrary origin; used for deadlines
- * @param wallMillis the wall-clock time in milliseconds since 1970; used only for HLC timestamps
+ * @param wallMillis the wall-clock time in milliseconds since 1970, which is corrected if the system clock is wrong
+ * @param systemMillis the uncorrected system clock, which reveals a suspended machine
  */
-public record Time(long nanos, long wallMillis) {}
+public record Time(long nanos, long wallMillis, long systemMillis) {
+
+    /** Creates a time without a correction. */
+    public Time(long nanos, long wallMillis) {
+        this(nanos, wallMillis, wallMillis);
+    }
+}

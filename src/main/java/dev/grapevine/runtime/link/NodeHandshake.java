@@ -11,6 +11,7 @@ import dev.grapevine.protocol.overlay.DeploymentGuard;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.time.ClockCore;
 import dev.grapevine.protocol.topics.outbound.StartOrderResolver;
 import dev.grapevine.runtime.cluster.MembershipLog;
 import dev.grapevine.transport.Handshake;
@@ -68,9 +69,10 @@ public final class NodeHandshake implements Handshake {
         membershipCheck = membership;
     }
 
-    /** Sets the check that tells this deployment from others with the same cluster name, and who exchanges uptimes. */
-    public void setDeployment(DeploymentGuard guard, StartOrderResolver starts, Supplier<Time> clock) {
-        deployment = new Deployment(guard, starts, clock);
+    /** Sets the check that tells this deployment from others with the same cluster name, and who exchanges uptimes and clocks. */
+    public void setDeployment(
+            DeploymentGuard guard, StartOrderResolver starts, ClockCore clocks, Supplier<Time> clock) {
+        deployment = new Deployment(guard, starts, clocks, clock);
     }
 
     /** Sets the callback for a dial that is refused because its peer has a link already. */
@@ -148,10 +150,8 @@ public final class NodeHandshake implements Handshake {
         if (remote.minVersion() > Hello.PROTOCOL_VERSION || remote.version() < Hello.MIN_PROTOCOL_VERSION) {
             return DialFailure.WRONG_VERSION;
         }
-        // Before the check of ids, which another deployment may share. A custom transport may pass no extension.
-        DialFailure foreign = deployment == null || extension.length() == 0
-                ? null
-                : deployment.judge(remote.member(), extension, dialled);
+        // Before the check of ids, which another deployment may share.
+        DialFailure foreign = deployment == null ? null : deployment.judge(remote.member(), extension, dialled);
         if (foreign != null) {
             return foreign;
         }
@@ -185,7 +185,8 @@ public final class NodeHandshake implements Handshake {
     }
 
     /** Adapts the guard to the encoded extension of a hello. */
-    private record Deployment(DeploymentGuard guard, StartOrderResolver starts, Supplier<Time> clock) {
+    private record Deployment(
+            DeploymentGuard guard, StartOrderResolver starts, ClockCore clocks, Supplier<Time> clock) {
 
         Bytes extension(@Nullable Address dialled) {
             Time now = clock.get();
@@ -196,8 +197,13 @@ public final class NodeHandshake implements Handshake {
         }
 
         @Nullable DialFailure judge(Member peer, Bytes extension, boolean dialled) {
+            if (extension.length() == 0) { // from a custom transport; an unknown clock counts as a wrong one
+                clocks.greeted(peer.origin(), 0, clock.get());
+                return null;
+            }
             try {
                 Affiliation remote = AffiliationCodec.decode(extension);
+                clocks.greeted(peer.origin(), remote.systemMillis(), clock.get());
                 if (dialled) {
                     starts.replied(peer, remote.uptimeMillis(), clock.get());
                     return null;

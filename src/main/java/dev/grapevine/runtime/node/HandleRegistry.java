@@ -9,6 +9,7 @@ import dev.grapevine.protocol.frame.PatternSyntax;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.runtime.Environment;
+import dev.grapevine.runtime.NodeClock;
 import dev.grapevine.runtime.ingress.Ingress;
 import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.store.LeasedReader;
@@ -43,7 +44,7 @@ public final class HandleRegistry {
     private final AcknowledgeTimeouts acknowledgements;
     private final Backlog backlog;
     private final GrapevineObserver observer;
-    private final LongSupplier wallMillis;
+    private final NodeClock clock;
     private final LongSupplier nanos;
     private final NodeStatus status;
 
@@ -65,7 +66,7 @@ public final class HandleRegistry {
         this.acknowledgements = acknowledgements;
         this.backlog = backlog;
         this.observer = observer;
-        this.wallMillis = environment.wallMillis();
+        this.clock = environment.clock();
         this.nanos = environment.nanos();
         this.status = status;
     }
@@ -139,7 +140,7 @@ public final class HandleRegistry {
                             ingress,
                             budget,
                             views.confirmations(),
-                            new LeasedReader(nanos, status::isLeaving),
+                            new LeasedReader(nanos, clock::systemMillis, status::isLeaving),
                             views.quorum(),
                             () -> views.initialSync().get().isReady(),
                             views.initialSync()
@@ -148,7 +149,7 @@ public final class HandleRegistry {
                                     .next(),
                             delivery,
                             observer,
-                            wallMillis,
+                            clock::wallMillis,
                             new AtomicLong()),
                     keys,
                     values,

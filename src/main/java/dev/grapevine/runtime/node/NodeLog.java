@@ -182,14 +182,20 @@ final class NodeLog {
                     node,
                     changed.relayed().stream().map(MembershipLog::describe).toList());
         }
-        if (!health.clocksAhead().containsAll(changed.clocksAhead())) {
-            log.warn(
-                    "{}: clocks of {} are more than a minute ahead of the local clock; check time synchronization",
-                    node,
-                    changed.clocksAhead().stream().map(MembershipLog::describe).toList());
-        }
+        clocksChanged(changed.clocksAhead(), health.clocksAhead(), "ahead of");
+        clocksChanged(changed.clocksBehind(), health.clocksBehind(), "behind");
         divergedChanged(changed.diverged(), health.diverged());
         health = changed;
+    }
+
+    private void clocksChanged(List<Member> now, List<Member> before, String direction) {
+        if (!before.containsAll(now)) {
+            log.warn(
+                    "{}: clocks of {} are more than a minute {} the time that this member uses; check time synchronization",
+                    node,
+                    now.stream().map(MembershipLog::describe).toList(),
+                    direction);
+        }
     }
 
     private void divergedChanged(List<String> now, List<String> before) {

@@ -74,7 +74,7 @@ final class NodeLoop {
         node.handshake().setMembershipCheck(core::refusalOf);
         node.handshake().setMemberCount(() -> core.peers().present().size());
         node.handshake().onRedial(peer -> node.commands().accept(new Input.Redialled(peer)));
-        node.handshake().setDeployment(core.deployment(), core.starts(), environment::now);
+        node.handshake().setDeployment(core.deployment(), core.starts(), core.clocks(), environment::now);
         node.views().members().setPeers(core.peers());
         node.views().setBadLinksSource(core::badLinks);
         links.setPublishCapacity(core.publishCapacity());
@@ -107,7 +107,9 @@ final class NodeLoop {
     private void step(Input input) {
         try {
             Time now = environment.now();
-            Sinks.EmitResult result = steps.tryEmitNext(new Step(input, now, core.step(input, now)));
+            Step step = new Step(input, now, core.step(input, now));
+            environment.clock().follow(core.clocks().anchor());
+            Sinks.EmitResult result = steps.tryEmitNext(step);
             if (result == Sinks.EmitResult.FAIL_OVERFLOW) { // other failures mean that the node has stopped
                 result.orThrow();
             }

@@ -43,13 +43,15 @@ public final class LeasedReader {
     private static final int MAX_WAITING = 65_536;
 
     private final LongSupplier nanos;
+    private final LongSupplier systemMillis;
     private final BooleanSupplier isLeaving;
     private final Duration length = ReadLease.LENGTH;
     private final AtomicInteger renewals = new AtomicInteger();
     private volatile Term term = Term.NONE;
 
-    public LeasedReader(LongSupplier nanos, BooleanSupplier isLeaving) {
+    public LeasedReader(LongSupplier nanos, LongSupplier systemMillis, BooleanSupplier isLeaving) {
         this.nanos = nanos;
+        this.systemMillis = systemMillis;
         this.isLeaving = isLeaving;
     }
 
@@ -59,7 +61,7 @@ public final class LeasedReader {
             Options options = Options.of(context);
             Term current = term;
             long now = nanos.getAsLong();
-            boolean isLeased = current.isValid(now, store.wallMillis().getAsLong()) && !isLeaving.getAsBoolean();
+            boolean isLeased = current.isValid(now, systemMillis.getAsLong()) && !isLeaving.getAsBoolean();
             if (!isLeased || !options.usesLease) {
                 return renew(store, options.rule).then(local);
             } else if (current.isDue(now) && renewals.get() == 0) {
@@ -71,7 +73,7 @@ public final class LeasedReader {
 
     private Mono<Void> renew(StoreContext store, Rule rule) {
         Mono<Void> renewal = Mono.defer(() -> {
-            Term next = new Term(nanos.getAsLong(), store.wallMillis().getAsLong(), length.toNanos());
+            Term next = new Term(nanos.getAsLong(), systemMillis.getAsLong(), length.toNanos());
             return store.confirmations()
                     .awaitLease(store.name(), rule, TIMEOUT, What.LATEST)
                     .filter(isLeased -> isLeased)

@@ -190,6 +190,11 @@ public final class RestartableGrapevine implements Grapevine {
     }
 
     @Override
+    public Duration clockCorrection() {
+        return node.clockCorrection();
+    }
+
+    @Override
     public NodeHealth currentHealth() {
         return node.currentHealth();
     }

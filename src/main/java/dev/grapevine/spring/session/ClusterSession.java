@@ -46,13 +46,16 @@ final class ClusterSession implements Session {
      * What all sessions of an application share.
      *
      * @param storedIds maps a changed id, for as long as a request holds it, to the id that the request loaded
+     * @param clock the node's time, in which sessions are stored
+     * @param correction its difference from the system clock, in which Spring sets and reads a session's times
      */
     record Context(
             Codec<Object> codec,
             IndexResolver<Session> indexes,
             Map<String, String> storedIds,
             SessionEvents events,
-            LongSupplier clock) {}
+            LongSupplier clock,
+            LongSupplier correction) {}
 
     /**
      * The state against which a connection of this request detects the session's end. Spring's wrappers give no access to
@@ -167,17 +170,17 @@ final class ClusterSession implements Session {
 
     @Override
     public synchronized Instant getCreationTime() {
-        return Instant.ofEpochMilli(base.created());
+        return Instant.ofEpochMilli(base.created() - context.correction.getAsLong());
     }
 
     @Override
     public synchronized void setLastAccessedTime(Instant time) {
-        accessed = time.toEpochMilli();
+        accessed = time.toEpochMilli() + context.correction.getAsLong();
     }
 
     @Override
     public synchronized Instant getLastAccessedTime() {
-        return Instant.ofEpochMilli(accessed);
+        return Instant.ofEpochMilli(accessed - context.correction.getAsLong());
     }
 
     @Override

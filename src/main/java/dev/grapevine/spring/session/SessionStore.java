@@ -110,7 +110,7 @@ final class SessionStore implements HealthDetails, SessionWatcher {
     /**
      * @param indexes may name a session's principal, in place of Spring Session's default
      * @param requiresMajority false to let each side of a partition continue
-     * @param clock supplies the wall time in milliseconds
+     * @param systemClock supplies the uncorrected wall time in milliseconds
      */
     SessionStore(
             Grapevine node,
@@ -118,7 +118,7 @@ final class SessionStore implements HealthDetails, SessionWatcher {
             IndexResolver<Session> indexes,
             long maxBytes,
             boolean requiresMajority,
-            LongSupplier clock,
+            LongSupplier systemClock,
             Scheduler timer) {
         MapOptions<SessionFamily> options = MapOptions.<SessionFamily>defaults()
                 .withConflicts(Conflicts.merged(SessionFamily::merge))
@@ -128,10 +128,11 @@ final class SessionStore implements HealthDetails, SessionWatcher {
         this.watchers = new KeyWatchers(local::get);
         this.node = node;
         this.rule = requiresMajority ? Rule.LENIENT : Rule.NO_MAJORITY;
+        LongSupplier correction = () -> node.clockCorrection().toMillis();
+        this.clock = () -> systemClock.getAsLong() + correction.getAsLong();
         this.events = new SessionEvents(clock);
         this.context = new ClusterSession.Context(
-                attributes, indexes, Collections.synchronizedMap(new WeakHashMap<>()), events, clock);
-        this.clock = clock;
+                attributes, indexes, Collections.synchronizedMap(new WeakHashMap<>()), events, clock, correction);
         this.timer = timer;
         this.maxBytes = maxBytes;
     }

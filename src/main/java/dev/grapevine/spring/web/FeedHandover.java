@@ -144,6 +144,7 @@ final class FeedHandover {
     }
 
     private long now() {
-        return scheduler.now(TimeUnit.MILLISECONDS);
+        return scheduler.now(TimeUnit.MILLISECONDS)
+                + grapevine.clockCorrection().toMillis();
     }
 }

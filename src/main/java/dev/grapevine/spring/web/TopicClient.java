@@ -43,7 +43,6 @@ final class TopicClient<T, R> {
     private final TopicFeed<T> feed;
     private final Query<T, R> query;
     private final FluxSink<StreamEvent<R>> sink;
-    private final Scheduler scheduler;
     private final Scheduler.Worker worker;
     private final StreamCounts counts;
     private final AtomicBoolean isScheduled = new AtomicBoolean();
@@ -71,7 +70,6 @@ final class TopicClient<T, R> {
         this.recent = query.isNew() ? query.recent() : 0;
         this.isResuming = !query.isNew();
         this.sink = sink;
-        this.scheduler = scheduler;
         this.worker = scheduler.createWorker();
         this.counts = counts;
     }
@@ -119,7 +117,7 @@ final class TopicClient<T, R> {
     private void drain() {
         isScheduled.set(false);
         ReplayReader<T> reader = feed.isClosed() ? this.reader : open();
-        long now = scheduler.now(TimeUnit.MILLISECONDS);
+        long now = feed.now();
         if (feed.isClosed()) {
             finish(reader, now);
         } else if (reader != null) {

@@ -78,7 +78,7 @@ final class TopicFeed<T> {
         this.idleSince = now();
     }
 
-    private long now() {
+    long now() {
         return host.clock().getAsLong();
     }
 

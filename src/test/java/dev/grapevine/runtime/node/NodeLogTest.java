@@ -111,6 +111,18 @@ class NodeLogTest {
     }
 
     @Test
+    void aWrongClockIsWarnedOfOnce() {
+        List<Member> none = List.of();
+        log.healthChanged(new NodeHealth(0, false, none, false, List.of(), none, List.of(SELF), none));
+        log.healthChanged(new NodeHealth(0, false, none, false, List.of(), none, none, List.of(SELF)));
+        log.healthChanged(new NodeHealth(1, false, none, false, List.of(), none, none, List.of(SELF)));
+        assertThat(lines())
+                .satisfiesExactly(
+                        line -> assertThat(line).matches("WARN .*clocks of .till-1.* a minute ahead of the time .*"),
+                        line -> assertThat(line).matches("WARN .*clocks of .till-1.* a minute behind the time .*"));
+    }
+
+    @Test
     void aNodeThatIsReadyBeforeItIsFilledSaysWhatIsMissingOnce() {
         syncChanged(InitialSyncs.of(InitialSync.Stage.SYNCING, List.of("carts"), 5, 9));
         syncChanged(InitialSyncs.of(InitialSync.Stage.TIMED_OUT, List.of("carts"), 7, 9), "data");

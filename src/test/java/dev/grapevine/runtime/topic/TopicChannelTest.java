@@ -332,7 +332,7 @@ class TopicChannelTest {
                 unasked(),
                 new StateBudget(Long.MAX_VALUE, () -> 0, () -> 0, GrapevineObserver.NONE),
                 new ConfirmationTracker(new CommandQueue(), List::of, new QuorumView(0, () -> 0)),
-                new LeasedReader(() -> 0, () -> false),
+                new LeasedReader(() -> 0, () -> 0, () -> false),
                 new QuorumView(0, () -> 0),
                 () -> true,
                 Mono.just(true),

@@ -23,12 +23,14 @@ public final class SimulatedRepository {
 
     public static final String PRINCIPAL = FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME;
 
+    private final Grapevine node;
     private final SessionStore store;
     private final LongSupplier clock;
 
     /** The listener gets the number of a session, and {@code CREATED}, {@code DELETED} or {@code EXPIRED}. */
     public SimulatedRepository(
             Grapevine node, Scheduler scheduler, boolean requiresMajority, BiConsumer<Integer, String> listener) {
+        this.node = node;
         clock = () -> scheduler.now(TimeUnit.MILLISECONDS);
         AttributeSerializer codec = new AttributeSerializer(List.of(), List.of("dev.grapevine"), null);
         store = new SessionStore(node, codec, session -> Map.of(), 1 << 26, requiresMajority, clock, scheduler);
@@ -43,7 +45,8 @@ public final class SimulatedRepository {
 
     public Session create(String id, Duration timeout) {
         Session session = store.create(timeout);
-        ReflectionTestUtils.setField(session, "base", new StoredSession(id, clock.getAsLong(), 0, new TreeMap<>()));
+        long now = clock.getAsLong() + node.clockCorrection().toMillis();
+        ReflectionTestUtils.setField(session, "base", new StoredSession(id, now, 0, new TreeMap<>()));
         changeId(session, id);
         return session;
     }

@@ -1,16 +1,22 @@
 package dev.grapevine.spring.web;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 import reactor.core.Disposable;
 import reactor.core.scheduler.Scheduler;
 
 /** Virtual time with an instance's own wall clock. */
 @NullMarked
-public record WallClock(Scheduler virtual, long offset, Runnable onWake) implements Scheduler {
+public record WallClock(Scheduler virtual, LongSupplier offset, Runnable onWake) implements Scheduler {
+
+    public WallClock(Scheduler virtual, long offset, Runnable onWake) {
+        this(virtual, () -> offset, onWake);
+    }
+
     @Override
     public long now(TimeUnit unit) {
-        return virtual.now(unit) + unit.convert(offset, TimeUnit.MILLISECONDS);
+        return virtual.now(unit) + unit.convert(offset.getAsLong(), TimeUnit.MILLISECONDS);
     }
 
     @Override

@@ -62,9 +62,9 @@ public final class ExitDetector {
         this.lastStep = now;
     }
 
-    /** Must precede each input. The wall clock also reveals a suspended machine, whose monotonic clock may stop. */
+    /** Must precede each input. The system clock also reveals a suspended machine, whose monotonic clock may stop. */
     public void beginStep(Time now) {
-        long gap = Math.max((now.nanos() - lastStep.nanos()) / 1_000_000, now.wallMillis() - lastStep.wallMillis());
+        long gap = Math.max((now.nanos() - lastStep.nanos()) / 1_000_000, now.systemMillis() - lastStep.systemMillis());
         if (gap > PAUSE_MILLIS) {
             resumedAt = now.nanos();
         }
@@ -155,6 +155,10 @@ public final class ExitDetector {
         return dead.keySet().stream()
                 .filter(member -> !hasEnded(member) && !isDelisted(member))
                 .toList();
+    }
+
+    public boolean hasSilentMembers() {
+        return !silentMembers().isEmpty();
     }
 
     /** Returns a member's name, or its id if this run has not seen it. */

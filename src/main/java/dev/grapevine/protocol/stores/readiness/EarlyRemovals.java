@@ -45,6 +45,11 @@ final class EarlyRemovals {
         }
     }
 
+    /** Follows a correction of the clock. */
+    void shift(long millis) {
+        removedAt.replaceAll((slot, at) -> at + millis);
+    }
+
     void clear() {
         removedAt.clear();
     }

@@ -15,23 +15,25 @@ import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
 import dev.grapevine.protocol.stores.StoreRegistry;
 import dev.grapevine.protocol.stores.quorum.QuorumCore;
+import dev.grapevine.protocol.time.ClockAnchor;
 import java.util.List;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when this member is ready. It owns the progress of the initial sync, and the removals that precede its data.
+ * Decides when this member is ready. It owns the progress of the initial sync, and the writes that precede its data.
  *
  * <p>Invariants:
  *
  * <ul>
  *   <li>A member is not ready before it has joined. Once ready it stays so, even if its data is incomplete.
  *   <li>Each reachable peer has been sent whether this member is ready, refused or behind.
- *   <li>Early removals are repeated before readiness is reported.
+ *   <li>Early removals are repeated, and a wrong clock is corrected, before readiness is reported.
  * </ul>
  */
 public final class ReadinessCore {
 
-    /** What SWIM, the overlay and the batch of joins contribute. */
+    /** What SWIM, the overlay, the batch of joins and the comparison of clocks contribute. */
     public interface Membership {
 
         PeerSearch search();
@@ -46,6 +48,8 @@ public final class ReadinessCore {
 
         /** Returns whether a burst of joins would have ended by now. */
         boolean hasSettled(Time now);
+
+        boolean isComparingClocks();
 
         /** Redials the unreached addresses early. */
         void retrySoon(Time now);
@@ -71,6 +75,11 @@ public final class ReadinessCore {
     private final QuorumCore quorum;
     private final InitialSyncTracker tracker;
     private final EarlyRemovals earlyRemovals;
+    private final EarlyDeadlines earlyDeadlines;
+    private @Nullable Time lastTick;
+
+    /** Whether the stores may still hide entries that had expired only by a wrong clock. */
+    private boolean isRestoringEntries;
 
     public ReadinessCore(
             ClusterView cluster,
@@ -84,10 +93,12 @@ public final class ReadinessCore {
         this.quorum = quorum;
         this.tracker = new InitialSyncTracker(settings, new Replicas(stores.registry()));
         this.earlyRemovals = new EarlyRemovals(stores.registry(), stores.localWriter());
+        this.earlyDeadlines = new EarlyDeadlines(stores);
     }
 
     public void join(int possiblePeers, int expectedMembers, Time now) {
         tracker.join(possiblePeers, expectedMembers, now);
+        lastTick = now;
     }
 
     /** Returns how long after its join a member without a ready peer waits at least for a running cluster to dial it. */
@@ -122,6 +133,7 @@ public final class ReadinessCore {
     public void beforeWrite(List<Input.Write> writes, Time now) {
         if (!tracker.hasData()) {
             writes.forEach(write -> earlyRemovals.record(write, now));
+            writes.forEach(earlyDeadlines::record);
         }
     }
 
@@ -179,8 +191,15 @@ public final class ReadinessCore {
         if (cluster.isPartial()) {
             tracker.awaitedPeers().forEach(peer -> out.add(new Effect.LinkDemanded(peer, false)));
         }
-        advance(membership.search(), peer -> membership.showsMembersOf(peer, now) && hasMetMembers(now), now, out);
+        followClock(now, out);
+        boolean hasRightTime = !membership.isComparingClocks() && !isRestoringEntries;
+        advance(
+                membership.search(),
+                peer -> membership.showsMembersOf(peer, now) && hasMetMembers(now) && hasRightTime,
+                now,
+                out);
         if (!isInInitialSync()) {
+            earlyDeadlines.clear();
             membership.initialSyncEnded();
         } else if (awaits(ReadinessCondition.GRACE_PERIOD)) {
             membership.retrySoon(now);
@@ -188,6 +207,20 @@ public final class ReadinessCore {
         if (awaits(ReadinessCondition.STORED_STATE)) {
             stores.linkDemand().add(stores.writers().present() - 1, 0);
         }
+    }
+
+    /** Redates the early writes if the clock has been corrected since the last tick. */
+    private void followClock(Time now, Effects out) {
+        long moved = lastTick == null
+                ? 0
+                : now.wallMillis() - lastTick.wallMillis() - (now.nanos() - lastTick.nanos()) / 1_000_000;
+        lastTick = now;
+        if (Math.abs(moved) > ClockAnchor.TOLERANCE_MILLIS && now.wallMillis() != now.systemMillis()) {
+            earlyRemovals.shift(moved);
+            earlyDeadlines.repeat(moved, now, out);
+            isRestoringEntries = true;
+        }
+        isRestoringEntries = isRestoringEntries && stores.isUnfinished();
     }
 
     /** Completes an initial sync that has timed out, if its data has arrived since. */
