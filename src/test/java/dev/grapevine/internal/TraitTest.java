@@ -27,7 +27,7 @@ class TraitTest {
     @ParameterizedTest
     @CsvSource({
         "grapevine.leases, INTERNAL ESSENTIAL CONFIRMS_WITHOUT_DISK BOOKKEEPING",
-        "grapevine.once, INTERNAL CONFIRMS_WITHOUT_DISK",
+        "grapevine.once, INTERNAL",
         "grapevine.cache.users, INTERNAL",
         "vertx.nodes, INTERNAL ESSENTIAL",
         "vertx.orders, ''",
