@@ -85,6 +85,10 @@ public final class HeapLimit {
         return new HeapLimit(Long.MAX_VALUE / 2, Long.MAX_VALUE, () -> 0, () -> 0, () -> 0);
     }
 
+    long smallestGrant() {
+        return MIN_GRANT * percent;
+    }
+
     boolean isGranted(long size) {
         return size <= granted;
     }

@@ -70,6 +70,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
     private final TaskDispatcher answers;
     private final Scheduler answerScheduler;
     private final WriteBarrier barrier;
+    private volatile @Nullable GrowthPacer pacer;
     private final InFlightCalls normalCalls;
     private final InFlightCalls criticalCalls;
     private final InFlightCalls throttledCalls;
@@ -139,7 +140,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
     public void open(AdmissionController admission) {
         PublishCompleter completer = new PublishCompleter(answers);
         admission.connect(commands, completer);
-        WriteQueue writes = new WriteQueue(commands, admission, barrier, answers);
+        WriteQueue writes = new WriteQueue(commands, admission, barrier, pacer, answers);
         Stages opened = new Stages(admission, new PublishQueue(admission, completer, stopping), writes);
         List<Buffered> buffered;
         synchronized (lock) {
@@ -151,6 +152,11 @@ public final class Ingress implements PublishIngress, WriteIngress {
         }
         buffered.forEach(early -> commands.accept(new Input.Backdated(early.write.input(), early.wallMillis)));
         hasOpened.tryEmitEmpty();
+    }
+
+    /** Has writes follow the growth of the state. Call before the bind. */
+    public void setPacer(GrowthPacer pacer) {
+        this.pacer = pacer;
     }
 
     /** Reports the calls that wait for the bind, and the application's stores that are written before it. */

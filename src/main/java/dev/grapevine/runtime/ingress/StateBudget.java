@@ -22,6 +22,9 @@ public final class StateBudget {
     /** Below this share the warnings are armed again, so that a state that hovers at a threshold logs once. */
     private static final double RECOVERY_SHARE = 0.7;
 
+    /** Assuming more would refuse a single writer in a large cluster far too early. */
+    private static final int MAX_RIVALS = 2;
+
     private static final String SETTING = "stateBudget, grapevine.state.budget";
     private static final String HEAP_SETTING = "what the heap can hold beside the application, -Xmx";
     private static final String REMEDY = "Remove entries, drop a store, or raise the heap or the budget of all members";
@@ -32,7 +35,12 @@ public final class StateBudget {
     private final LongSupplier queued;
     private final GrapevineObserver observer;
     private final AtomicLong jobs = new AtomicLong();
+
+    /** This member's growth that the peers may not have seen. */
+    private final AtomicLong unshared = new AtomicLong();
+
     private volatile @Nullable String refusal;
+    private volatile int rivals;
     private boolean isHighLogged;
     private boolean isFullLogged;
     private long reported = -1;
@@ -66,7 +74,7 @@ public final class StateBudget {
         return Math.min(configured, heap.limit());
     }
 
-    private long used() {
+    long used() {
         return stored.getAsLong() + jobs.get();
     }
 
@@ -83,13 +91,38 @@ public final class StateBudget {
     /** Returns whether the state may grow by this many bytes. Near the end of the heap, it may block for a collection. */
     public boolean fits(long growth) {
         long size = accepted() + growth;
-        return size <= configured && (heap.isGranted(size) || heap.request(size, growth));
+        long unseen = unseen();
+        return size <= configured && (heap.isGranted(size + unseen) || heap.request(size + unseen, growth + unseen));
     }
 
     /** Returns whether {@link #fits} is true without a look at the heap. */
     public boolean surelyFits(long growth) {
         long size = accepted() + growth;
-        return size <= configured && heap.isGranted(size);
+        return size <= configured && heap.isGranted(size + unseen());
+    }
+
+    /**
+     * Returns the heap to keep for what the peers are writing. They cannot see this member's burst, and it cannot see theirs,
+     * so each would otherwise fill the same free space.
+     */
+    private long unseen() {
+        return rivals * Math.max(0, queued.getAsLong() + unshared.get() - stride());
+    }
+
+    /** Returns the growth by which each member may be ahead of its peers. The heap above the limit can take that. */
+    long stride() {
+        return heap.smallestGrant();
+    }
+
+    void addUnshared(long bytes) {
+        unshared.addAndGet(bytes);
+    }
+
+    /** Records the number of linked peers. Runs on the event loop. */
+    public void setPeers(int peers) {
+        if (rivals != Math.min(peers, MAX_RIVALS)) { // spares the volatile write
+            rivals = Math.min(peers, MAX_RIVALS);
+        }
     }
 
     /** Records that a write is refused, and returns the reason. */

@@ -17,7 +17,7 @@ import reactor.core.publisher.MonoSink;
  * Carries writes from user threads to the event loop, in order. Consecutive writes to a store that arrive before the
  * event loop reaches the first form a {@link WriteBatch}: if they are plain, one step of the core and one frame for the peers.
  *
- * <p>A write never waits for capacity. The completion of its batch does, in {@link WriteBackpressure}, and then for the storage.
+ * <p>A write never waits for capacity. The completion of its batch does, in {@link WriteBackpressure} and {@link GrowthPacer}, and then for the storage.
  */
 final class WriteQueue {
 
@@ -32,6 +32,7 @@ final class WriteQueue {
     private final CommandQueue commands;
     private final AdmissionController admission;
     private final WriteBarrier barrier;
+    private final @Nullable GrowthPacer pacer;
     private final TaskDispatcher answers;
 
     /** The last batch, while it can take more writes. Guarded by this. */
@@ -46,10 +47,16 @@ final class WriteQueue {
     private int turnWrites;
     private long turnBytes;
 
-    WriteQueue(CommandQueue commands, AdmissionController admission, WriteBarrier barrier, TaskDispatcher answers) {
+    WriteQueue(
+            CommandQueue commands,
+            AdmissionController admission,
+            WriteBarrier barrier,
+            @Nullable GrowthPacer pacer,
+            TaskDispatcher answers) {
         this.commands = commands;
         this.admission = admission;
         this.barrier = barrier;
+        this.pacer = pacer;
         this.answers = answers;
     }
 
@@ -67,7 +74,11 @@ final class WriteQueue {
 
     /** Lets {@code applier} pass a write to the core, in order, and completes as its result does. */
     Mono<Void> submitVia(Function<Input.Write, Mono<Void>> applier, Input.Write write) {
-        return runInOrder(Mono.defer(() -> ended ? Mono.error(StoppedErrors.create()) : applier.apply(write)));
+        Mono<Void> call =
+                runInOrder(Mono.defer(() -> ended ? Mono.error(StoppedErrors.create()) : applier.apply(write)));
+        return pacer == null
+                ? call
+                : pacer.whileConfirming(PendingWrite.of(write).weight(), call);
     }
 
     /** Subscribes to an action on the event loop, after the caller's earlier writes and before its later ones. */
@@ -123,6 +134,7 @@ final class WriteQueue {
 
     private void apply(WriteBatch batch) {
         seal(batch);
+        long sizeBefore = pacer == null ? 0 : pacer.stateSize();
         for (Input step : batch.steps()) {
             if (!apply(step)) {
                 complete(batch, Mono.error(StoppedErrors.create()));
@@ -130,7 +142,9 @@ final class WriteQueue {
             }
         }
         countTurn(batch);
-        Mono<Void> capacity = admission.afterWrite(batch.bytes());
+        Mono<Void> links = admission.afterWrite(batch.bytes());
+        Mono<Void> capacity =
+                pacer == null ? links : pacer.afterWrite(batch.store(), sizeBefore, links, admission.eventLoop());
         complete(batch, batch.awaitsStorage() ? barrier.afterWrite(batch.store(), capacity) : capacity);
     }
 

@@ -455,7 +455,7 @@ public final class PeerLinks implements AdmissionController.Room {
         return links.values().stream().allMatch(PeerLink::isDrained);
     }
 
-    int size() {
+    public int size() {
         return links.size();
     }
 }

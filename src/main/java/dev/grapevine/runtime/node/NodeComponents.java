@@ -1,11 +1,13 @@
 package dev.grapevine.runtime.node;
 
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.protocol.step.Input.Confirm.What;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.SimulatedScheduler;
 import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.call.CallRuntime;
+import dev.grapevine.runtime.ingress.GrowthPacer;
 import dev.grapevine.runtime.ingress.HeapLimit;
 import dev.grapevine.runtime.ingress.Ingress;
 import dev.grapevine.runtime.ingress.StateBudget;
@@ -21,6 +23,7 @@ import dev.grapevine.runtime.support.TaskDispatcher;
 import dev.grapevine.runtime.topic.AcknowledgeTimeouts;
 import dev.grapevine.runtime.topic.Backlog;
 import dev.grapevine.runtime.topic.ReplayRegistry;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import reactor.core.publisher.Mono;
@@ -59,6 +62,12 @@ public record NodeComponents(
     private static final int MAX_CALLS = 65_536;
     private static final long MAX_CALL_BYTES = 64 << 20;
 
+    /** More would need further links in partial-view mode. The first members to answer count. */
+    private static final int EXCHANGE_MEMBERS = 5;
+
+    /** A member that takes longer counts as partitioned. */
+    private static final Duration EXCHANGE_TIMEOUT = Duration.ofSeconds(10);
+
     /** Independent of the heap, so that a seed replays. */
     private static final long SIMULATED_JOB_BYTES = 16L << 30;
 
@@ -81,6 +90,9 @@ public record NodeComponents(
         NodeStorage storage = new NodeStorage(config.disk(), config.sync(), config.cluster(), environment, observer);
         Ingress ingress = new Ingress(MAX_CALLS, MAX_CALL_BYTES, commands, config.settings(), environment, storage);
         StateBudget budget = budget(config, isSimulated, views.stores().catalog(), ingress, observer);
+        ingress.setPacer(new GrowthPacer(budget, store -> views.confirmations()
+                .await(store, present -> Math.min(present, EXCHANGE_MEMBERS), EXCHANGE_TIMEOUT, What.CONVERGED)
+                .onErrorComplete()));
         StartReminder reminder =
                 new StartReminder(config.cluster(), () -> SystemEnvironment.timer("grapevine-" + config.cluster()));
         if (isSimulated) {

@@ -77,6 +77,7 @@ final class NodeTimers {
 
     /** Runs after every step, because a state transfer can fill the heap between two ticks. */
     void checkBudget() {
+        budget.setPeers(links.size());
         budget.sampleHeap(false, padding);
         budget.warnIfHigh(core.stores().stagedBytes(), log::node, stores.catalog()::largest);
     }

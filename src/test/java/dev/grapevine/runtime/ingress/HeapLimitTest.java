@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.observe.GrapevineObserver;
 import java.time.Duration;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 
@@ -57,6 +58,35 @@ class HeapLimitTest {
         assertThat(budget.fits(1)).isFalse();
         assertThat(budget.refuse()).contains("of its 750 bytes");
         assertThat(forced).isZero();
+    }
+
+    @Test
+    void threeSimultaneousBurstsFitIntoTheHeapTogether() {
+        assertThat(acceptedMebibytes(2, Long.MAX_VALUE) * 3).isBetween(200L, 255L); // of 300
+    }
+
+    @Test
+    void aWriterWithoutPeersOrWithoutABacklogHasAllTheFreeHeap() {
+        assertThat(acceptedMebibytes(0, Long.MAX_VALUE)).isGreaterThanOrEqualTo(180);
+        assertThat(acceptedMebibytes(50, 18 << 20)).isGreaterThanOrEqualTo(180);
+    }
+
+    /** Writes until the refusal, beside an application that holds 300 of 600 MiB. Nothing arrives from the peers. */
+    private long acceptedMebibytes(int peers, long maxUnshared) {
+        state = 0;
+        LongSupplier used = () -> (300L << 20) + state;
+        StateBudget large = new StateBudget(
+                450L << 20,
+                new HeapLimit(600L << 20, 0, used, used, () -> nanos),
+                () -> state,
+                () -> 0,
+                new GrapevineObserver() {});
+        large.setPeers(peers);
+        while (large.fits(1 << 20)) {
+            state += 1 << 20;
+            large.addUnshared(state <= maxUnshared ? 1 << 20 : 0);
+        }
+        return state >> 20;
     }
 
     @Test

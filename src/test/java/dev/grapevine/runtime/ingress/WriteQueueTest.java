@@ -27,6 +27,7 @@ class WriteQueueTest {
             commands,
             new AdmissionController((priority, isLarge) -> true, scheduler),
             WriteBarrier.NONE,
+            null,
             new TaskDispatcher(scheduler, 1));
 
     private static Input.Write write(String store, String key) {
