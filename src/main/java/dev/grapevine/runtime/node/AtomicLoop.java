@@ -236,6 +236,10 @@ final class AtomicLoop implements CoreHost.Core {
     }
 
     private String describe(Reason reason, @Nullable Throwable cause) {
+        if (cause instanceof StorageException) { // its own message is about the whole exchange, not this call
+            Throwable own = node.storage().logFailure();
+            return "too few disks can store the map. " + (own == null ? "See the members' logs" : own.getMessage());
+        }
         Throwable specific = cause instanceof NotConfirmedException ? cause.getCause() : cause;
         if (specific != null) {
             return String.valueOf(specific.getMessage());

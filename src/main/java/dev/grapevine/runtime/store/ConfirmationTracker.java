@@ -177,8 +177,9 @@ public final class ConfirmationTracker {
         Throwable own = diskFailure.get();
         String cause = own == null ? "Disks are full, have failed or hang; see the members' logs" : own.getMessage();
         return new StorageException(
-                "The change of '" + call.store + "' is in memory and may take effect, but too few disks have it"
-                        + " (required: " + result.needed() + "). " + cause,
+                "The change of '" + call.store
+                        + "' is in memory and may take effect, but too few disks have it (required: " + result.needed()
+                        + "). " + cause,
                 own);
     }
 
