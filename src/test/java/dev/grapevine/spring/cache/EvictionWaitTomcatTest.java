@@ -7,6 +7,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.io.Writer;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
@@ -65,6 +66,11 @@ class EvictionWaitTomcatTest extends EvictionWaitTest {
         @PostMapping({"/void", "/direct"})
         void direct() {
             caches.resetCaches();
+        }
+
+        @PostMapping("/put")
+        void put() {
+            Objects.requireNonNull(caches.getCache("prices")).put("tea", 1);
         }
 
         @PostMapping("/stream")
