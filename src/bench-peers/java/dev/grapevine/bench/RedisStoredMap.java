@@ -48,7 +48,7 @@ class RedisStoredMap implements StoredMap {
     static String appendfsync(SyncPolicy sync) {
         return switch (sync) {
             case NEVER -> "no";
-            case EVERY_SECOND -> "everysec";
+            case CONFIRMED, EVERY_SECOND -> "everysec";
             case ALWAYS -> "always";
         };
     }
