@@ -35,7 +35,9 @@ final class AntiEntropyWire {
     /** A block with a name and a count. */
     private static final int MIN_HELD_BYTES = 3 + 2 + 1;
 
-    private static final Durability[] DURABILITIES = Durability.values();
+    /** By their numbers on the wire. */
+    private static final List<Durability> DURABILITIES =
+            List.of(Durability.UNREPORTED, Durability.SYNCED, Durability.UNSYNCED, Durability.FAILED);
 
     private AntiEntropyWire() {}
 
@@ -230,7 +232,7 @@ final class AntiEntropyWire {
         boolean isTwinEmpty = in.remaining() > 0 && in.readBoolean("twin is empty");
         boolean isLeased = in.remaining() > 0 && in.readBoolean("leased");
         Durability durability =
-                DURABILITIES[in.remaining() > 0 ? in.readInt(DURABILITIES.length - 1, "durability") : 0];
+                DURABILITIES.get(in.remaining() > 0 ? in.readInt(DURABILITIES.size() - 1, "durability") : 0);
         return new Applied(store, number, context, recovering, knowsOnlyVoters, isTwinEmpty, isLeased, durability);
     }
 
@@ -246,7 +248,7 @@ final class AntiEntropyWire {
                 out.writeBoolean(applied.isLeased());
             }
             if (hasDurability) {
-                out.writeVarint(applied.durability().ordinal(), "durability");
+                out.writeVarint(DURABILITIES.indexOf(applied.durability()), "durability");
             }
         } else {
             ContextWire.writeForgotten(out, applied.context());

@@ -3,7 +3,7 @@ package dev.grapevine.protocol.frame;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Whether the state that a member confirms is on its disk. The ordinals are sent, and a later one is worse.
+ * Whether the state that a member confirms is on its disk. A later constant is worse.
  *
  * @hidden
  */
