@@ -316,6 +316,8 @@ public interface Grapevine extends AutoCloseable {
      * Returns what this node adds to its system clock, for expiry, jobs, scheduled tasks and timestamps. That is zero,
      * unless the clock is more than a minute away from the other members', or has jumped that far and has yet to be
      * compared with theirs.
+     *
+     * @return the correction, which is negative if the system clock is ahead
      */
     Duration clockCorrection();
 

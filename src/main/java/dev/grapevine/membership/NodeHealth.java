@@ -58,7 +58,17 @@ public record NodeHealth(
         clocksBehind = List.copyOf(clocksBehind);
     }
 
-    /** Creates the health of a node that knows of no clock that is behind. */
+    /**
+     * Creates the health of a node that knows of no clock that is behind.
+     *
+     * @param score see {@link #score()}
+     * @param isolated see {@link #isolated()}
+     * @param flapping see {@link #flapping()}
+     * @param linksFlapping see {@link #linksFlapping()}
+     * @param diverged see {@link #diverged()}
+     * @param relayed see {@link #relayed()}
+     * @param clocksAhead see {@link #clocksAhead()}
+     */
     public NodeHealth(
             int score,
             boolean isolated,
