@@ -116,7 +116,7 @@ final class NamedCache {
         puts.missed(new LayerKey(target.getClass(), key), caller(), clock.getAsLong());
     }
 
-    /** Notes that this thread loads a key without a direct put, which its misses therefore no longer await. */
+    /** Notes that this thread loads a key without a direct put, which its misses therefore do not await. */
     void loadsWithoutPut(Cache target, Object key) {
         puts.withdraw(new LayerKey(target.getClass(), key), caller());
     }

@@ -2,6 +2,7 @@ package dev.grapevine.spring.cache;
 
 import dev.grapevine.internal.BoundedMaps;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
@@ -10,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tells the loads among direct puts from the writes: each miss is answered by one put, and any further put is a write.
  * A load that is taken for a write evicts the key elsewhere, where the next load could do the same. A write that is taken
- * for a load leaves old values there, so a miss that gets no put must lapse soon. Thread-safe.
+ * for a load leaves old values there, so a miss that gets no put must lapse soon. {@link MissTracker} must keep it long instead.
+ * Thread-safe.
  *
  * <p>A caller is the thread of blocking code, which loads one value at a time. It is null on an event loop.
  */
@@ -24,8 +26,14 @@ final class PutClassifier {
         CONTESTED
     }
 
-    private static final int MAX_KEYS = 10_000;
-    private static final long MAX_LOAD_NANOS = Duration.ofMinutes(1).toNanos();
+    /** Room for a batch, whose misses all precede its first put. */
+    private static final int MAX_KEYS = 100_000;
+
+    /** Beyond this many keys, the eldest are dropped as soon as their misses lapse. */
+    private static final int MAX_IDLE_KEYS = 10_000;
+
+    private static final long TIMEOUT_NANOS = Duration.ofMinutes(1).toNanos();
+    private static final long MAX_LOAD_NANOS = Duration.ofMinutes(30).toNanos();
 
     /** How long after a put those of overlapping loads may follow. */
     private static final long OVERLAP_NANOS = Duration.ofSeconds(2).toNanos();
@@ -44,8 +52,18 @@ final class PutClassifier {
         /** Whether a put has come after the lapse. If that was a slow load, the next one must not evict again. */
         boolean isSlow;
 
+        /** How long a miss awaits its put. A put that comes later extends it for the same reason, until a load is fast. */
+        long timeout = TIMEOUT_NANOS;
+
         boolean hasLapsed(long now) {
-            return now - lastAt > MAX_LOAD_NANOS || (lapseAt != null && now - lapseAt > 0);
+            return now - lastAt > timeout || (lapseAt != null && now - lapseAt > 0);
+        }
+
+        Kind lapse(long now) {
+            isSlow = true;
+            unanswered = 0;
+            lapseAt = now - 1;
+            return Kind.WRITE;
         }
 
         boolean areAllBy(@Nullable Object caller) {
@@ -68,6 +86,10 @@ final class PutClassifier {
         open.unanswered++;
         open.lastAt = now;
         open.lapseAt = null;
+        Iterator<Misses> eldest = misses.values().iterator();
+        while (misses.size() > MAX_IDLE_KEYS && eldest.next().hasLapsed(now)) {
+            eldest.remove();
+        }
     }
 
     /** Withdraws the misses of a caller that goes on to load the key without a put, as through an annotation. */
@@ -80,20 +102,31 @@ final class PutClassifier {
 
     synchronized Kind classify(Object key, @Nullable Object caller, long now) {
         Misses open = misses.get(key);
-        if (open == null || now - open.lastAt > MAX_LOAD_NANOS) {
+        if (open == null) {
             return Kind.WRITE;
         }
-        if (open.areAllBy(caller)) {
-            misses.remove(key);
-            return open.lapseAt == null ? Kind.LOAD : Kind.CONTESTED;
+        long elapsed = now - open.lastAt;
+        if (open.unanswered > 0 && elapsed > open.timeout) {
+            open.timeout = elapsed > MAX_LOAD_NANOS ? TIMEOUT_NANOS : 2 * elapsed;
+            return open.lapse(now);
+        }
+        if (open.lapseAt == null && now - open.firstAt < TIMEOUT_NANOS / 2) {
+            open.timeout = TIMEOUT_NANOS;
+        }
+        if (open.unanswered > 0 && open.areAllBy(caller)) {
+            Kind kind = open.lapseAt == null ? Kind.LOAD : Kind.CONTESTED;
+            open.unanswered = 0;
+            open.lapseAt = now - 1;
+            if (open.timeout == TIMEOUT_NANOS) {
+                misses.remove(key);
+            }
+            return kind;
         }
         if (open.unanswered == 0) {
             return open.hasLapsed(now) ? Kind.WRITE : Kind.CONTESTED;
         }
         if (open.hasLapsed(now)) {
-            open.isSlow = true;
-            open.unanswered = 0;
-            return Kind.WRITE;
+            return open.lapse(now);
         }
         open.unanswered--;
         if (open.lapseAt == null) {

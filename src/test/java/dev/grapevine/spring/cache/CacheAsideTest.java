@@ -14,6 +14,7 @@ import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.cache.Cache;
@@ -36,15 +37,19 @@ class CacheAsideTest {
     private int loads;
 
     @ParameterizedTest
-    @CsvSource({"5, 10", "300, 20", "1500, 100", "5000, 100", "5000, 3000", "20000, 500"})
+    @CsvSource({
+        "5, 10",
+        "300, 20",
+        "1500, 100",
+        "5000, 100",
+        "5000, 3000",
+        "20000, 500",
+        "100000, 5000",
+        "100000, 90000",
+        "300000, 700000"
+    })
     void theLoadsAfterAWriteEndAndLeaveItsValueEverywhere(int loadMillis, int pauseMillis) {
-        List<SimulatedSpringCache> caches = IntStream.range(0, 3)
-                .mapToObj(member -> SimulatedSpringCache.of(
-                        new ConcurrentMapCache("prices"),
-                        new SharedCaches(cluster.node(member), cluster.scheduler(member)),
-                        cluster.scheduler(member)))
-                .toList();
-        cluster.awaitMembership(ofSeconds(20));
+        List<SimulatedSpringCache> caches = caches();
         caches.forEach(cache -> Flux.interval(ofMillis(pauseMillis), cluster.scheduler())
                 .take(ofMillis(100L * loadMillis), cluster.scheduler())
                 .subscribe(tick -> read(cache.direct(), loadMillis)));
@@ -62,6 +67,29 @@ class CacheAsideTest {
         if (loadMillis < 1_000) { // slower loads that overlap may evict once
             assertThat(caches).map(cache -> cache.shared().count(Event.SENT)).containsExactly(1L, 0L, 0L);
         }
+    }
+
+    @Test
+    void instancesThatLoadTheSameLargeBatchEvictNothing() {
+        List<SimulatedSpringCache> caches = caches();
+        for (SimulatedSpringCache cache : caches) {
+            IntStream.range(0, 50_000).forEach(cache.direct()::get);
+            IntStream.range(0, 50_000).forEach(key -> cache.direct().put(key, price));
+        }
+        cluster.advance(ofSeconds(1));
+
+        assertThat(caches).map(cache -> cache.shared().count(Event.SENT)).containsOnly(0L);
+    }
+
+    private List<SimulatedSpringCache> caches() {
+        List<SimulatedSpringCache> caches = IntStream.range(0, 3)
+                .mapToObj(member -> SimulatedSpringCache.of(
+                        new ConcurrentMapCache("prices"),
+                        new SharedCaches(cluster.node(member), cluster.scheduler(member)),
+                        cluster.scheduler(member)))
+                .toList();
+        cluster.awaitMembership(ofSeconds(20));
+        return caches;
     }
 
     /** On the simulator's one thread, the misses would look like those of a single blocking call. */

@@ -10,6 +10,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @NullMarked
 class PutClassifierTest {
@@ -90,8 +92,31 @@ class PutClassifierTest {
     }
 
     @Test
+    void loadsOfOverAMinuteEvictOnlyOnce() {
+        miss("a", 0);
+        assertThat(put("a", 300)).isEqualTo(WRITE);
+        for (int second = 1_000; second < 4_000; second += 1_000) {
+            miss("a", second);
+            assertThat(put("a", second + 400)).isEqualTo(LOAD);
+            assertThat(put("a", second + 400)).isEqualTo(WRITE);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"300, 1", "4000, 4000"})
+    void aFastLoadOrAMuchLaterWriteLeavesTheTimeoutAtAMinute(int first, int second) {
+        miss("a", 0);
+        put("a", first);
+        miss("a", 10_000);
+        put("a", 10_000 + second);
+
+        miss("a", 20_000);
+        assertThat(put("a", 20_061)).isEqualTo(WRITE);
+    }
+
+    @Test
     void onlyTheLatestKeysAreKept() {
-        IntStream.rangeClosed(0, 10_000).forEach(key -> puts.missed(key, null, 0));
+        IntStream.rangeClosed(0, 100_000).forEach(key -> puts.missed(key, null, 0));
         assertThat(puts.classify(0, null, 0)).isEqualTo(WRITE);
         assertThat(puts.classify(1, null, 0)).isEqualTo(LOAD);
     }
