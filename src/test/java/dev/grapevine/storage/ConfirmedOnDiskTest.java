@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.lease.Schedule;
-import dev.grapevine.replicated.AtomicCallException;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
@@ -219,8 +218,13 @@ class ConfirmedOnDiskTest {
             IntStream.range(members / 2, members)
                     .forEach(member -> cluster.disk(member).stall(ofMinutes(5)));
 
-            assertThat(outcome(cluster, call.on(cluster.node(0), "key"), LIMIT).getThrowable())
-                    .isInstanceOf(call == Call.ATOMIC ? AtomicCallException.class : StorageException.class);
+            Mono<?> first = call.on(cluster.node(0), "key").cache();
+            first.subscribe(null, error -> {});
+            cluster.advance(ofMillis(2_000));
+
+            for (Mono<?> pending : List.of(call.on(cluster.node(0), "later"), first)) {
+                assertThat(outcome(cluster, pending, LIMIT).getThrowable()).isInstanceOf(StorageException.class);
+            }
         }
     }
 

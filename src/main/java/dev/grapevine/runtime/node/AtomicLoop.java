@@ -46,6 +46,9 @@ final class AtomicLoop implements CoreHost.Core {
 
     private static final int MIN_CALL_WEIGHT = 1024;
 
+    /** Ends before the calls that wait for it, since only its failure shows that disks hang. */
+    private static final Duration EXCHANGE_TIMEOUT = AtomicCore.TIMEOUT.minusMillis(500);
+
     /** As long as stored jobs wait. */
     private static final Duration STALE_WAIT = Duration.ofMinutes(1);
 
@@ -153,7 +156,7 @@ final class AtomicLoop implements CoreHost.Core {
             Mono<Void> logged = node.storage().logged(bound.scheduler());
             node.views()
                     .confirmations()
-                    .await(store, rule, AtomicCore.TIMEOUT, What.WRITTEN_THEN_READ)
+                    .await(store, rule, EXCHANGE_TIMEOUT, What.WRITTEN_THEN_READ)
                     .repeatWhen(ends -> ends.takeWhile(end -> mayBeStale())
                             .concatMap(end -> Mono.delay(STALE_POLL, bound.scheduler())))
                     .then()
@@ -216,7 +219,8 @@ final class AtomicLoop implements CoreHost.Core {
         if (reason == Reason.CANCELLED) {
             ended(call, CallOutcome.CANCELLED);
         } else if (ended(call, isInDoubt ? CallOutcome.UNKNOWN : CallOutcome.NO_RESPONDER)) {
-            Throwable cause = reason == Reason.UNCONFIRMED ? exchangeFailure : null;
+            boolean lacksDisks = reason == Reason.TIMEOUT && exchangeFailure instanceof StorageException;
+            Throwable cause = reason == Reason.UNCONFIRMED || lacksDisks ? exchangeFailure : null;
             AtomicCallException error = failure(name, describe(reason, cause), isInDoubt, cause);
             users.add(() -> call.sink.error(
                     cause instanceof StorageException
