@@ -15,6 +15,7 @@ import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.queue.JobOptions;
 import dev.grapevine.replicated.Conflicts;
+import dev.grapevine.replicated.KeyedCounters;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.storage.SyncPolicy;
@@ -191,8 +192,9 @@ class ClockCorrectionTest {
         assertThat(jobs).singleElement().satisfies(at -> assertThat(at).isBetween(due, due.plusSeconds(10)));
     }
 
-    @Test
-    void anEarlyWriteThatIsRedatedKeepsTheValueThatItMergesWith() {
+    @ParameterizedTest
+    @ValueSource(longs = {3_600, -3_600})
+    void anEarlyWriteThatMergesWithAnotherLastsForItsOwnTimeToLive(long secondsAhead) {
         start(3);
         MapOptions<String> merging = MapOptions.<String>defaults()
                 .withTimeToLive(TTL)
@@ -200,15 +202,87 @@ class ClockCorrectionTest {
         ReplicatedMap<String, String> carts = cluster.node(0).map("carts", Codecs.utf8(), Codecs.utf8(), merging);
         await(carts.put("ann", "apple"));
         cluster.stop(2);
-        cluster.advance(ofSeconds(5));
+        cluster.advance(ofSeconds(30));
 
-        cluster.faults().clock(2, HOUR).restart(2);
+        cluster.faults().clock(2, ofSeconds(secondsAhead)).distantLink(2, ofMillis(100));
+        cluster.restart(2);
         await(cluster.node(2)
                 .map("carts", Codecs.utf8(), Codecs.utf8(), merging)
                 .put("ann", "pear"));
-        cluster.advance(ofSeconds(10));
+        cluster.advance(ofMillis(200));
+        cluster.stall(1, ofSeconds(3)); // the data then arrives before the comparison ends
 
+        cluster.advance(ofSeconds(10));
         assertThat(carts.get("ann")).isEqualTo("both");
+        cluster.advance(TTL.minusSeconds(20));
+        assertThat(carts.get("ann")).isEqualTo("pear");
+        cluster.advance(ofSeconds(20));
+        assertThat(carts.get("ann")).isNull();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {3_600, -3_600})
+    void additionsAroundTheFirstComparisonCountForTheirWindow(long secondsAhead) {
+        start(3);
+        KeyedCounters<String> attempts = cluster.node(0).counters("attempts", Codecs.utf8(), TTL);
+        cluster.stop(2);
+        cluster.advance(ofSeconds(5));
+
+        cluster.faults().clock(2, ofSeconds(secondsAhead)).distantLink(2, ofMillis(100));
+        cluster.restart(2);
+        KeyedCounters<String> joiners = cluster.node(2).counters("attempts", Codecs.utf8(), TTL);
+        for (int i = 0; i < 300; i++) {
+            joiners.add("ann", 1).subscribe();
+            cluster.advance(ofMillis(10));
+        }
+
+        cluster.advance(TTL.minusSeconds(10));
+        assertThat(attempts.value("ann")).isEqualTo(300);
+        cluster.advance(ofSeconds(10));
+        assertThat(attempts.value("ann")).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {3_600, -3_600})
+    void aTaskThatAWrongClockScheduledBeforeTheOthersStartedRunsOnTime(long secondsAhead) {
+        start(SimulatedCluster.builder().members(3).storage(SyncPolicy.CONFIRMED));
+        await(cluster.node(0).leases().once("mail", TTL));
+        IntStream.range(0, 3).forEach(cluster::crash);
+        cluster.faults().clock(2, ofSeconds(secondsAhead)).restart(2);
+        List<Duration> runs = scheduleEveryTenMinutes(2);
+        cluster.await(cluster.node(2).ready(), ofMinutes(2));
+        cluster.advance(ofSeconds(5));
+
+        cluster.restart(0);
+        cluster.restart(1);
+        cluster.advance(ofMinutes(21));
+
+        assertThat(runs).map(Duration::toMinutes).containsExactly(10L, 20L);
+    }
+
+    @Test
+    void aTaskThatALoneMemberRecordedButNeverRanFollowsTheCorrection() {
+        start(1);
+        cluster.faults().clock(0, HOUR);
+        List<Duration> runs = scheduleEveryTenMinutes(0);
+        cluster.advance(ofSeconds(30));
+
+        cluster.grow(3);
+        cluster.advance(ofMinutes(21));
+
+        assertThat(runs).map(Duration::toMinutes).containsExactly(10L, 20L);
+    }
+
+    private List<Duration> scheduleEveryTenMinutes(int member) {
+        List<Duration> runs = new ArrayList<>();
+        cluster.node(member)
+                .leases()
+                .schedule(
+                        "report",
+                        Schedule.fixedRate(ofMinutes(10)),
+                        (lease, planned) -> Mono.fromRunnable(() -> runs.add(cluster.time())))
+                .subscribe();
+        return runs;
     }
 
     @Test

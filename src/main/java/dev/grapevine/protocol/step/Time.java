@@ -14,4 +14,9 @@ public record Time(long nanos, long wallMillis, long systemMillis) {
     public Time(long nanos, long wallMillis) {
         this(nanos, wallMillis, wallMillis);
     }
+
+    /** Returns by how many milliseconds the wall-clock time has moved since an earlier time, beyond those that have passed. */
+    public long jumpSince(Time earlier) {
+        return wallMillis - earlier.wallMillis - (nanos - earlier.nanos) / 1_000_000;
+    }
 }

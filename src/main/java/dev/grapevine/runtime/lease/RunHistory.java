@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.lease;
 
+import dev.grapevine.protocol.time.ClockAnchor;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
@@ -21,10 +22,12 @@ final class RunHistory {
             .thenComparing(TaskRecord::planned)
             .thenComparingLong(TaskRecord::token);
 
+    private final LeaseNode node;
     private final LeaseName id;
     private final ReplicatedMap<String, TaskRecord> records;
 
     RunHistory(LeaseNode node, LeaseName id) {
+        this.node = node;
         this.id = id;
         this.records = node.map(STORE, TaskRecord.CODEC, MapOptions.defaults());
     }
@@ -33,8 +36,13 @@ final class RunHistory {
         return id;
     }
 
+    /** Ignores a record that a clock far ahead has written before the first run, since no planned time can be repeated. */
     @Nullable TaskRecord latest() {
-        return records.startingWith(id.prefix()).values().stream().max(ORDER).orElse(null);
+        long limit = node.now().wallMillis() + ClockAnchor.TOLERANCE_MILLIS;
+        return records.startingWith(id.prefix()).values().stream()
+                .filter(record -> !record.member().isEmpty() || record.planned().toEpochMilli() <= limit)
+                .max(ORDER)
+                .orElse(null);
     }
 
     @Nullable TaskRecord lastRun() {

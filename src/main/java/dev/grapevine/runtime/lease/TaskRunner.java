@@ -11,6 +11,8 @@ import dev.grapevine.lease.ScheduledRun;
 import dev.grapevine.lease.ScheduledRun.Status;
 import dev.grapevine.lease.TaskOptions;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.time.ClockAnchor;
 import dev.grapevine.replicated.Replicas;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,9 +60,10 @@ final class TaskRunner {
     private final Replicas rule;
     private final RunHistory history;
     private final LeaseName id;
-    private final RunPlan plan;
     private final BiFunction<? super Lease, ? super Instant, ? extends Publisher<?>> task;
 
+    private volatile RunPlan plan;
+    private Time lastSeen;
     private volatile @Nullable Long replannedAt;
     private volatile @Nullable Instant missed;
     private volatile long heldToken;
@@ -87,6 +90,7 @@ final class TaskRunner {
         this.rule = leases.options().rule();
         this.history = history;
         this.id = history.id();
+        this.lastSeen = node.now();
         this.plan = new RunPlan(schedule, options, now());
         this.task = task;
     }
@@ -98,7 +102,19 @@ final class TaskRunner {
                 trigger.calls().takeUntilOther(runtime.resigned()).flatMap(this::runNow));
     }
 
+    /** A member that started with a wrong clock must not record that start, or count planned times from it. */
+    private synchronized void followClock() {
+        Time now = node.now();
+        long jump = now.jumpSince(lastSeen);
+        lastSeen = now;
+        // A jump forward may also end a suspension, whose planned times a recorded task catches up on.
+        if (Math.abs(jump) > ClockAnchor.TOLERANCE_MILLIS && (jump < 0 || history.latest() == null)) {
+            plan = new RunPlan(plan.schedule(), plan.options(), plan.since().plusMillis(jump));
+        }
+    }
+
     private Flux<ScheduledRun> step() {
+        followClock();
         TaskRecord last = history.latest();
         Instant now = now();
         Instant unrun = plan.next(last);
@@ -178,6 +194,7 @@ final class TaskRunner {
     private Flux<ScheduledRun> hold(Duration wait, Function<LeasedWork, Publisher<ScheduledRun>> body) {
         return runtime.hold(leases.request(id, wait), leased -> history.caughtUp(rule)
                 .publishOn(node.threads())
+                .doOnSuccess(caughtUp -> followClock())
                 .thenMany(Flux.defer(() -> body.apply(leased))));
     }
 

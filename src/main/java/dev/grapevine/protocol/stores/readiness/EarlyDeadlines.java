@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.stores.readiness;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.protocol.step.Effects;
@@ -51,20 +52,23 @@ final class EarlyDeadlines {
 
     /**
      * Repeats the writes that nothing has replaced, and that had not expired before the time moved by an amount. One
-     * that is merged with a concurrent value stays as it is, since a write would replace both.
+     * that is merged with concurrent values replaces only itself.
      */
     void repeat(long movedMillis, Time now, Effects out) {
         Map<String, List<Input.Write>> due = new LinkedHashMap<>();
         for (Slot slot : written) {
             Siblings held = stores.registry().held(slot.store).get(slot.key);
             Siblings lasting = held == null ? null : held.lasting(now.wallMillis() - movedMillis);
-            if (lasting != null
-                    && (lasting.all().size() == 1 || !stores.mergesValues(slot.store))
-                    && stores.writers().isOwn(lasting.winner().dot().origin())
-                    && isEntry(lasting.winner().value())) {
-                due.computeIfAbsent(slot.store, store -> new ArrayList<>())
-                        .add(new Input.Write(
-                                slot.store, slot.key, lasting.winner().value()));
+            if (lasting == null) {
+                continue;
+            }
+            boolean isMerged = stores.mergesValues(slot.store);
+            for (Sibling early : isMerged ? lasting.all() : List.of(lasting.winner())) {
+                if (stores.writers().isOwn(early.dot().origin()) && isEntry(early.value())) {
+                    due.computeIfAbsent(slot.store, store -> new ArrayList<>())
+                            .add(new Input.Write(
+                                    slot.store, slot.key, early.value(), isMerged ? List.of(early.dot()) : null));
+                }
             }
         }
         due.forEach((store, writes) -> stores.localWriter().write(store, writes, now, out));

@@ -133,6 +133,8 @@ public final class ReadinessCore {
     public void beforeWrite(List<Input.Write> writes, Time now) {
         if (!tracker.hasData()) {
             writes.forEach(write -> earlyRemovals.record(write, now));
+        }
+        if (!tracker.filling().isReady()) {
             writes.forEach(earlyDeadlines::record);
         }
     }
@@ -211,9 +213,7 @@ public final class ReadinessCore {
 
     /** Redates the early writes if the clock has been corrected since the last tick. */
     private void followClock(Time now, Effects out) {
-        long moved = lastTick == null
-                ? 0
-                : now.wallMillis() - lastTick.wallMillis() - (now.nanos() - lastTick.nanos()) / 1_000_000;
+        long moved = lastTick == null ? 0 : now.jumpSince(lastTick);
         lastTick = now;
         if (Math.abs(moved) > ClockAnchor.TOLERANCE_MILLIS && now.wallMillis() != now.systemMillis()) {
             earlyRemovals.shift(moved);
