@@ -40,7 +40,8 @@ public record NodeHealth(
     public static final int MAX_DIVERGED = 16;
 
     /** The health of a node without problems, which is the initial state. */
-    public static final NodeHealth GOOD = new NodeHealth(0, false, List.of(), false, List.of(), List.of(), List.of());
+    public static final NodeHealth GOOD =
+            new NodeHealth(0, false, List.of(), false, List.of(), List.of(), List.of(), List.of());
 
     /**
      * Validates the score and copies the lists.
@@ -56,27 +57,5 @@ public record NodeHealth(
         relayed = List.copyOf(relayed);
         clocksAhead = List.copyOf(clocksAhead);
         clocksBehind = List.copyOf(clocksBehind);
-    }
-
-    /**
-     * Creates the health of a node that knows of no clock that is behind.
-     *
-     * @param score see {@link #score()}
-     * @param isolated see {@link #isolated()}
-     * @param flapping see {@link #flapping()}
-     * @param linksFlapping see {@link #linksFlapping()}
-     * @param diverged see {@link #diverged()}
-     * @param relayed see {@link #relayed()}
-     * @param clocksAhead see {@link #clocksAhead()}
-     */
-    public NodeHealth(
-            int score,
-            boolean isolated,
-            List<Member> flapping,
-            boolean linksFlapping,
-            List<String> diverged,
-            List<Member> relayed,
-            List<Member> clocksAhead) {
-        this(score, isolated, flapping, linksFlapping, diverged, relayed, clocksAhead, List.of());
     }
 }

@@ -95,7 +95,7 @@ class MicrometerObserverTest {
     void healthIsShownWithoutAnyTagForAMember() {
         observer.bindTo(registry);
         observer.healthChanged(new NodeHealth(
-                5, true, List.of(member(1, 1), member(2, 1)), true, List.of("flags"), List.of(), List.of()));
+                5, true, List.of(member(1, 1), member(2, 1)), true, List.of("flags"), List.of(), List.of(), List.of()));
 
         assertThat(registry.get("grapevine.health.score").gauge().value()).isEqualTo(5);
         assertThat(registry.get("grapevine.isolated").gauge().value()).isEqualTo(1);

@@ -54,7 +54,14 @@ class GrapevineEndpointTest {
     void theHealthOfTheInstanceIsShown() {
         grapevine.in(JoinState.ISOLATED);
         grapevine.health = new NodeHealth(
-                3, true, List.of(FakeGrapevine.member(2, "other")), true, List.of("flags"), List.of(), List.of());
+                3,
+                true,
+                List.of(FakeGrapevine.member(2, "other")),
+                true,
+                List.of("flags"),
+                List.of(),
+                List.of(),
+                List.of());
 
         View view = endpoint.view();
         assertThat(view.health().score()).isEqualTo(3);

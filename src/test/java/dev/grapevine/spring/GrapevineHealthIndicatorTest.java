@@ -75,7 +75,7 @@ class GrapevineHealthIndicatorTest {
     void whoIsIsolatedAndWhoFlapsIsTold() {
         grapevine.in(JoinState.ISOLATED);
         grapevine.health = new NodeHealth(
-                8, true, List.of(FakeGrapevine.member(2, "other")), true, List.of(), List.of(), List.of());
+                8, true, List.of(FakeGrapevine.member(2, "other")), true, List.of(), List.of(), List.of(), List.of());
 
         assertThat(health().getStatus()).isEqualTo(Status.UP);
         assertThat(health.getDetails())
@@ -145,7 +145,8 @@ class GrapevineHealthIndicatorTest {
     void mapsThatDifferFromAPeersAreNamedAndChangeNoStatus() {
         grapevine.in(JoinState.JOINED);
         assertThat(health().getDetails()).doesNotContainKey("diverged");
-        grapevine.health = new NodeHealth(0, false, List.of(), false, List.of("flags"), List.of(), List.of());
+        grapevine.health =
+                new NodeHealth(0, false, List.of(), false, List.of("flags"), List.of(), List.of(), List.of());
 
         assertThat(health().getStatus()).isEqualTo(Status.UP);
         assertThat(health.getDetails()).containsEntry("diverged", List.of("flags"));

@@ -80,7 +80,8 @@ class HealthCoreTest {
         settle();
         assertThat(told)
                 .containsExactly(
-                        new NodeHealth(3, false, List.of(), false, List.of(), List.of(), List.of()), NodeHealth.GOOD);
+                        new NodeHealth(3, false, List.of(), false, List.of(), List.of(), List.of(), List.of()),
+                        NodeHealth.GOOD);
     }
 
     @Test
@@ -109,7 +110,8 @@ class HealthCoreTest {
         assertThat(told).isEmpty();
         flap(one, 1);
         assertThat(told)
-                .containsExactly(new NodeHealth(0, false, List.of(one), false, List.of(), List.of(), List.of()));
+                .containsExactly(
+                        new NodeHealth(0, false, List.of(one), false, List.of(), List.of(), List.of(), List.of()));
     }
 
     @Test
@@ -151,7 +153,8 @@ class HealthCoreTest {
         stands(member(1, 6), MemberStatus.ALIVE);
         assertThat(told)
                 .last()
-                .isEqualTo(new NodeHealth(0, false, List.of(member(1, 6)), false, List.of(), List.of(), List.of()));
+                .isEqualTo(new NodeHealth(
+                        0, false, List.of(member(1, 6)), false, List.of(), List.of(), List.of(), List.of()));
     }
 
     @Test
@@ -167,7 +170,8 @@ class HealthCoreTest {
         assertThat(told).isEmpty();
         lose(one, LinkLoss.LOST, 5);
         assertThat(told)
-                .containsExactly(new NodeHealth(0, false, List.of(one), false, List.of(), List.of(), List.of()));
+                .containsExactly(
+                        new NodeHealth(0, false, List.of(one), false, List.of(), List.of(), List.of(), List.of()));
     }
 
     @Test
@@ -178,7 +182,8 @@ class HealthCoreTest {
         lose(member(2, 1), LinkLoss.SILENT, 5);
         assertThat(told)
                 .last()
-                .isEqualTo(new NodeHealth(0, false, List.of(one, member(2, 1)), true, List.of(), List.of(), List.of()));
+                .isEqualTo(new NodeHealth(
+                        0, false, List.of(one, member(2, 1)), true, List.of(), List.of(), List.of(), List.of()));
     }
 
     @Test
@@ -191,7 +196,7 @@ class HealthCoreTest {
         settle();
         assertThat(told)
                 .containsExactly(
-                        new NodeHealth(0, false, List.of(), false, List.of("a", "b"), List.of(), List.of()),
+                        new NodeHealth(0, false, List.of(), false, List.of("a", "b"), List.of(), List.of(), List.of()),
                         NodeHealth.GOOD);
     }
 

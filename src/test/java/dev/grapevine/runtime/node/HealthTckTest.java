@@ -23,6 +23,7 @@ public class HealthTckTest extends ViewTck<NodeHealth> {
                                 false,
                                 List.of(),
                                 List.of(),
+                                List.of(),
                                 List.of())),
                 views::complete);
     }

@@ -100,9 +100,12 @@ class NodeLogTest {
 
     @Test
     void mapsThatDifferAreWarnedOfOnceAndTheirEndIsALine() {
-        log.healthChanged(new NodeHealth(0, false, List.of(), false, List.of("flags", "x\ny"), List.of(), List.of()));
-        log.healthChanged(new NodeHealth(3, false, List.of(), false, List.of("flags", "x\ny"), List.of(), List.of()));
-        log.healthChanged(new NodeHealth(3, false, List.of(), false, List.of("flags"), List.of(), List.of()));
+        log.healthChanged(
+                new NodeHealth(0, false, List.of(), false, List.of("flags", "x\ny"), List.of(), List.of(), List.of()));
+        log.healthChanged(
+                new NodeHealth(3, false, List.of(), false, List.of("flags", "x\ny"), List.of(), List.of(), List.of()));
+        log.healthChanged(
+                new NodeHealth(3, false, List.of(), false, List.of("flags"), List.of(), List.of(), List.of()));
         log.healthChanged(NodeHealth.GOOD);
         assertThat(lines())
                 .containsExactly(
