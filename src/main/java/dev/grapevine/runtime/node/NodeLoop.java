@@ -127,7 +127,8 @@ final class NodeLoop {
         timers.checkBudget();
         if (step.input() instanceof Input.Tick) {
             timers.tick(step.time());
-        } else if (step.input() instanceof Input.LinkUp) { // nothing else shows a peer that has left and still runs
+        } else if (step.input() instanceof Input.LinkUp || step.input() instanceof Input.LinkDown) {
+            // Nothing else shows whether a peer that has left still runs.
             node.views().linksSampled(core.links(links::queuedBytes));
         }
     }

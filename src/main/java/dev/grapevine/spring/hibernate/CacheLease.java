@@ -109,7 +109,7 @@ final class CacheLease {
             return null;
         }
         tracker.writers.caches(sender, request.roles());
-        boolean isGranted = tracker.confirmer.grant(sender.origin(), request.lease(), peers().keySet());
+        boolean isGranted = tracker.confirmer.grant(sender.origin(), request.lease(), updateWriters().keySet());
         List<Integer> cached = List.copyOf(roles.keySet());
         return new LeaseMessage(
                 isGranted ? tracker.leaseLength.toNanos() : 0,
@@ -119,9 +119,9 @@ final class CacheLease {
                 tracker.writers.departures(cached, tracker.nanos()));
     }
 
-    /** Returns the peers to ask. */
+    /** Returns the peers to ask, including the members that have left and still run. */
     private synchronized Map<Origin, Member> updateWriters() {
-        Map<Origin, Member> peers = peers();
+        Map<Origin, Member> peers = others(Stream.concat(node.members().stream(), tracker.service.responders().stream()));
         Map<Origin, Member> linked = others(node.links().stream().map(LinkStatus::peer));
         long now = tracker.nanos();
         tracker.writers.update(origins(node.members()), peers, linked, isValid(grant.term, now), now);
@@ -130,11 +130,6 @@ final class CacheLease {
 
     private static Set<Origin> origins(List<Member> members) {
         return members.stream().map(Member::origin).collect(Collectors.toSet());
-    }
-
-    /** Includes the members that have left and still run. */
-    private Map<Origin, Member> peers() {
-        return others(Stream.concat(node.members().stream(), tracker.service.responders().stream()));
     }
 
     private Map<Origin, Member> others(Stream<Member> members) {
@@ -192,13 +187,14 @@ final class CacheLease {
             report(obstacle);
             return;
         }
+        tracker.writers.joined(start);
         long view = ReadLease.view(node.self().origin(), peers.keySet());
         LeaseMessage request = new LeaseMessage(
                 view, tracker.slots.ownLocks(tracker.nanos()), List.copyOf(roles.keySet()), "", List.of());
         Set<Origin> serving = origins(tracker.service.responders());
         renewal = Flux.fromIterable(peers.values())
                 .filter(peer -> serving.contains(peer.origin()) || tracker.writers.grantsLeases(peer))
-                .flatMap(peer -> catchUp(peer, request), Integer.MAX_VALUE)
+                .flatMap(peer -> catchUp(peer, request, start), Integer.MAX_VALUE)
                 .reduce(Math::min)
                 .defaultIfEmpty(tracker.leaseLength.toNanos())
                 .filter(length -> length > 0)
@@ -221,7 +217,7 @@ final class CacheLease {
     }
 
     /** Emits the length of the peer's grant, or 0, when its evictions have been applied. */
-    private Mono<Long> catchUp(Member peer, LeaseMessage request) {
+    private Mono<Long> catchUp(Member peer, LeaseMessage request, long start) {
         return tracker.service
                 .with(CallOptions.defaults().withMember(peer).withTimeout(tracker.leaseLength))
                 .request(request)
@@ -231,7 +227,7 @@ final class CacheLease {
                     reply.departures().stream()
                             .filter(departure ->
                                     !departure.origin().equals(node.self().origin()))
-                            .forEach(departure -> tracker.writers.departed(departure, reply.roles(), tracker.nanos()));
+                            .forEach(departure -> tracker.writers.departed(departure, reply.roles(), start));
                     if (reply.lease() == 0) {
                         report(peer.name() + " sees other members, or finds this one too slow");
                     }
@@ -245,7 +241,7 @@ final class CacheLease {
         Set<Integer> shared = new HashSet<>();
         String reason = null;
         for (Map.Entry<Integer, String> role : roles.entrySet()) {
-            Optional<String> lacking = checksRoles ? tracker.writers.lacking(role.getKey()) : Optional.empty();
+            Optional<String> lacking = checksRoles ? tracker.writers.lacking(role.getKey(), term.start()) : Optional.empty();
             if (lacking.isEmpty()) {
                 shared.add(role.getKey());
             } else {

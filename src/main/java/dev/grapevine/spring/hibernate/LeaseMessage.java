@@ -16,14 +16,14 @@ import java.util.List;
  * @param lease in a request, the view for which it asks a lease; in a reply, the granted nanoseconds; otherwise 0
  * @param roles in a renewal and its reply, the roles that the sender caches
  * @param mark in a reply, the sender's eviction mark
- * @param departures in a reply, the writers that have recently left or died, of which a new member knows nothing
+ * @param departures in a reply, the departed writers that can still commit, of which a new member knows nothing
  */
 record LeaseMessage(long lease, SlotTable.Locks locks, List<Integer> roles, String mark, List<Departure> departures) {
 
     /**
-     * A writer that is no longer a member.
+     * A writer that has left or died.
      *
-     * @param age the nanoseconds since its departure
+     * @param age the nanoseconds since its node was last known to run
      * @param lacked those of the sender's roles that it does not cache, which are usually none
      */
     record Departure(Origin origin, String name, long age, List<Integer> lacked) {}

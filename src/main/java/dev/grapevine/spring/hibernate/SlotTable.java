@@ -158,6 +158,11 @@ final class SlotTable {
         clearedAt = timestamp(now);
     }
 
+    /** Outdates only the transactions that began up to a past time, so that a read that notices it late is still cached. */
+    synchronized void clearUpTo(long time) {
+        clearedAt = Math.max(clearedAt, time - origin);
+    }
+
     synchronized Lock lock(Collection<Integer> slots, long now) {
         Lock lock = new Lock(++number, new TreeSet<>(slots), now);
         own.put(lock.number, lock);

@@ -17,11 +17,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The other members that may change cached data, and what their departure does to the cache. An instance gets no event for
- * one that departed before it joined, and learns of it from its link and from the peers. Thread-safe.
+ * one that departed before it joined. It learns of it from its link and from the peers, and assumes one more that neither
+ * reveals. Thread-safe.
  */
 final class WriterTable {
 
-    /** A member that has left still serves its last requests, and one that has died may have a commit in flight. */
+    /** Destroy methods can commit after their node has stopped, and a member that has died may have a commit in flight. */
     static final long DEPARTURE_NANOS = Duration.ofSeconds(30).toNanos();
 
     /** Ends early, because a report that reached a peer after its own removal of the writer would clear its cache again. */
@@ -35,21 +36,39 @@ final class WriterTable {
         final Set<Integer> roles = new HashSet<>();
         boolean grantsLeases;
         boolean isAsked;
+        boolean isMember;
         boolean hasLeft;
 
+        /** The last time at which this instance or a peer knew that its node ran. */
+        long runningAt;
+
+        /** When this instance first missed its node. On an idle instance, that can be long after {@link #runningAt}. */
         @Nullable Long absentSince;
 
-        Writer(String name, boolean isAsked) {
+        Writer(String name, boolean isMember) {
             this.name = name;
-            this.isAsked = isAsked;
+            this.isAsked = isMember;
+            this.isMember = isMember;
         }
     }
 
     private final SlotTable slots;
     private final Map<Origin, Writer> writers = new LinkedHashMap<>();
+    private boolean mayHavePredecessor = true;
+    private @Nullable Long joinedAt;
 
     WriterTable(SlotTable slots) {
         this.slots = slots;
+    }
+
+    /** Declares that the cluster is new, so that no writer can have departed before this instance joined. */
+    synchronized void ruleOutPredecessors() {
+        mayHavePredecessor = false;
+    }
+
+    /** Records that this instance may begin to cache. The first call counts. */
+    synchronized void joined(long now) {
+        joinedAt = Objects.requireNonNullElse(joinedAt, now);
     }
 
     private Writer of(Member member) {
@@ -79,38 +98,37 @@ final class WriterTable {
         of(member).roles.addAll(roles);
     }
 
-    /** Returns the latest departures, for a peer that is told that this instance caches these roles. */
+    /** Returns the latest departures, for a reply that lists these roles. */
     synchronized List<Departure> departures(List<Integer> roles, long now) {
         List<Departure> recent = new ArrayList<>();
         writers.forEach((origin, writer) -> {
-            if (writer.absentSince != null && now - writer.absentSince < REPORT_NANOS) {
+            if (!writer.isMember && now - writer.runningAt < REPORT_NANOS) {
                 List<Integer> lacked = new ArrayList<>(roles);
                 lacked.removeAll(writer.roles);
-                recent.add(new Departure(origin, writer.name, now - writer.absentSince, lacked));
+                recent.add(new Departure(origin, writer.name, now - writer.runningAt, lacked));
             }
         });
         recent.sort(Comparator.comparingLong(Departure::age));
         return recent.subList(0, Math.min(recent.size(), MAX_REPORTED));
     }
 
-    /** Records a departure that a peer with these roles has reported. The earliest time counts, so that all agree. */
-    synchronized void departed(Departure departure, List<Integer> roles, long now) {
-        long since = now - departure.age();
-        Writer writer = writers.get(departure.origin());
-        if (writer == null) {
-            writer = new Writer(departure.name(), false);
-            writer.absentSince = since;
-            writers.put(departure.origin(), writer);
-        } else if (writer.absentSince != null && since - writer.absentSince < 0) {
-            writer.absentSince = since;
-        }
+    /**
+     * Records a departure that a peer with these roles has reported.
+     *
+     * @param askedAt a time before the report, so that instances that report to each other do not prolong the departure
+     */
+    synchronized void departed(Departure departure, List<Integer> roles, long askedAt) {
+        long runningAt = askedAt - departure.age();
+        boolean isKnown = writers.containsKey(departure.origin());
+        Writer writer = writers.computeIfAbsent(departure.origin(), first -> new Writer(departure.name(), false));
+        writer.runningAt = isKnown ? later(writer.runningAt, runningAt) : runningAt;
         Set<Integer> cached = new HashSet<>(roles);
         departure.lacked().forEach(cached::remove);
         writer.roles.addAll(cached);
     }
 
     /**
-     * Handles the departures. It must precede each renewal.
+     * Handles the departures. It must precede each renewal, and each answer to one.
      *
      * @param asked the peers that a renewal asks, which includes those that have left and still run
      * @param linked the peers that still run, whether or not they have the cache
@@ -126,19 +144,37 @@ final class WriterTable {
                 slots.clear(now);
             }
             writer.isAsked = asked.containsKey(origin);
-            writer.absentSince = members.contains(origin) ? null : Objects.requireNonNullElse(writer.absentSince, now);
             boolean isRunning = writer.isAsked || linked.containsKey(origin);
-            if (!isRunning && writer.absentSince != null && now - writer.absentSince > DEPARTURE_NANOS) {
-                slots.clear(now); // its destroy methods may have committed after its node had stopped
+            writer.runningAt = isRunning || writer.isMember ? now : writer.runningAt;
+            writer.isMember = members.contains(origin);
+            writer.absentSince = isRunning ? null : Objects.requireNonNullElse(writer.absentSince, now);
+            if (writer.absentSince != null && clearAfter(later(writer.absentSince, writer.runningAt), now)) {
                 slots.remove(origin, now);
                 writers.remove(origin);
             }
         }
+        if (mayHavePredecessor && joinedAt != null) {
+            mayHavePredecessor = !clearAfter(joinedAt, now);
+        }
+    }
+
+    /** Evicts what a writer may have changed after its stop, and returns whether its time for that is over. */
+    private boolean clearAfter(long stop, long now) {
+        boolean isOver = now - stop > DEPARTURE_NANOS;
+        if (isOver) {
+            slots.clearUpTo(stop + DEPARTURE_NANOS);
+        }
+        return isOver;
+    }
+
+    private static long later(long one, long other) {
+        return one - other > 0 ? one : other;
     }
 
     /** Returns the name of a member that does not cache a role, and so does not announce its changes. */
-    synchronized Optional<String> lacking(int role) {
+    synchronized Optional<String> lacking(int role, long now) {
         return writers.values().stream()
+                .filter(writer -> writer.absentSince == null || now - writer.runningAt <= DEPARTURE_NANOS)
                 .filter(writer -> !writer.roles.contains(role))
                 .map(writer -> writer.name)
                 .findFirst();

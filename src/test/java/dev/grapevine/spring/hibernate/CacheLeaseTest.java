@@ -324,7 +324,7 @@ class CacheLeaseTest {
 
         assertThat(coversAfter(0, PRODUCTS, ofSeconds(5))).isFalse();
         cluster.stop(1);
-        assertThat(coversAfter(0, PRODUCTS, ofSeconds(24))).isFalse();
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(29))).isFalse();
         assertThat(coversAfter(0, PRODUCTS, ofSeconds(2))).isTrue();
     }
 
@@ -336,6 +336,7 @@ class CacheLeaseTest {
 
         assertNeverCovers(0, PRODUCTS, ofSeconds(45));
         cluster.stop(1);
+        assertNeverCovers(0, PRODUCTS, ofSeconds(29)); // for its destroy methods
         assertThat(coversAfter(0, PRODUCTS, ofSeconds(2))).isTrue();
     }
 
@@ -366,7 +367,7 @@ class CacheLeaseTest {
 
         assertNeverCovers(joiner, PRODUCTS, ofSeconds(10));
         cluster.stop(0);
-        assertNeverCovers(joiner, PRODUCTS, ofSeconds(18));
+        assertNeverCovers(joiner, PRODUCTS, ofSeconds(28));
         assertThat(coversAfter(joiner, PRODUCTS, ofSeconds(3))).isTrue();
     }
 
@@ -419,7 +420,7 @@ class CacheLeaseTest {
         int slot = SlotTable.slot(PRODUCTS, 1L);
         long loaded = trackers.get(joiner).now();
 
-        cluster.advance(ofSeconds(20));
+        cluster.advance(ofSeconds(25));
         assertThat(cutoff(joiner, slot)).isLessThan(loaded);
         cluster.advance(ofMillis(2_500));
         assertThat(cutoff(joiner, slot)).isGreaterThan(loaded);
@@ -428,6 +429,83 @@ class CacheLeaseTest {
                 readers.stream().map(reader -> cutoff(reader, slot)).toList();
         cluster.advance(ofSeconds(40));
         assertThat(readers).map(reader -> cutoff(reader, slot)).isEqualTo(cleared);
+    }
+
+    /** Reads steadily, and asserts that what is loaded shortly before 30 s have passed is evicted shortly afterwards. */
+    private void assertClearsAfter30Seconds(int member) {
+        int slot = SlotTable.slot(PRODUCTS, 1L);
+        assertThat(coversAfter(member, PRODUCTS, ofSeconds(29))).isTrue();
+        long loaded = trackers.get(member).now();
+        assertThat(coversAfter(member, PRODUCTS, ofSeconds(2))).isTrue();
+        assertThat(cutoff(member, slot)).isGreaterThan(loaded);
+    }
+
+    @Test
+    void aJoinerThatNobodyInformsEvictsWhatItsPredecessorMayHaveCommittedOnce() {
+        start(SimulatedCluster.builder().members(1));
+        open(0, "products");
+        cluster.stop(0);
+        cluster.restart(0);
+        open(0, "products");
+
+        assertClearsAfter30Seconds(0);
+
+        long cleared = cutoff(0, SlotTable.slot(PRODUCTS, 1L));
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(70))).isTrue();
+        assertThat(cutoff(0, SlotTable.slot(PRODUCTS, 1L))).isEqualTo(cleared);
+    }
+
+    @Test
+    void theFirstReadOfAnInstanceThatHasBeenIdleSinceItsStartIsCached() {
+        start(SimulatedCluster.builder().members(1));
+        open(0, "products");
+        cluster.advance(ofSeconds(31));
+        long began = trackers.get(0).now();
+
+        assertThat(coversAfter(0, PRODUCTS, LENGTH)).isTrue();
+
+        assertThat(cutoff(0, SlotTable.slot(PRODUCTS, 1L))).isLessThan(began);
+    }
+
+    @Test
+    void aCommitAfterASlowStopIsEvicted() {
+        startThree(SimulatedCluster.builder());
+        cluster.await(cluster.node(1).leave(), ofSeconds(1));
+        assertThat(coversAfter(0, PRODUCTS, ofSeconds(40))).isTrue();
+
+        cluster.stop(1);
+
+        assertClearsAfter30Seconds(0);
+    }
+
+    /** The joiner's seeds omit that member, so it has no link until that member dials. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 40})
+    void aJoinerBypassesTheCacheWhileAMemberThatItCannotReachIsStopping(int secondsSinceLeave) {
+        start(SimulatedCluster.builder().members(2).seedMembers(1));
+        open(0, "products");
+        cluster.await(cluster.node(1).leave(), ofSeconds(1));
+        cluster.advance(ofSeconds(secondsSinceLeave));
+
+        int joiner = join("products");
+        cluster.faults().partition(Set.of(1), Set.of(joiner));
+
+        assertNeverCovers(joiner, PRODUCTS, ofSeconds(40));
+        cluster.stop(1);
+        assertThat(coversAfter(joiner, PRODUCTS, ofSeconds(31))).isTrue();
+    }
+
+    @Test
+    void aDepartureThatAnIdleClusterNoticesLateCausesNoBypass() {
+        start(SimulatedCluster.builder().members(3));
+        open(0, "products");
+        open(1, "products");
+        cluster.await(cluster.node(2).leave(), ofSeconds(1));
+        cluster.stop(2);
+
+        cluster.advance(ofSeconds(31));
+
+        assertThat(coversAfter(0, PRODUCTS, LENGTH)).isTrue();
     }
 
     @Test

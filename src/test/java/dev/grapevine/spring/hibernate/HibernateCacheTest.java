@@ -79,6 +79,7 @@ class HibernateCacheTest {
     private static SessionFactory open(Grapevine node, String schema) {
         SharedCaches caches = new SharedCaches(node, Schedulers.boundedElastic());
         ChangeTracker tracker = new ChangeTracker(node, caches, WAIT, LAG, Schedulers.parallel());
+        tracker.writers.ruleOutPredecessors(); // as in a Spring test
         TRACKERS.add(tracker);
         CacheLease lease = new CacheLease(new ManagedNode(node), caches, tracker, true, false);
         var properties = new GrapevineHibernateProperties(
