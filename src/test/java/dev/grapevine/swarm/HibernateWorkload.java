@@ -26,7 +26,7 @@ final class HibernateWorkload extends ReadLeaseWorkload {
 
     private static final int HOT_ROWS = 3;
 
-    /** How long after its leave a stopped instance may still commit, as in a destroy method. */
+    /** How long after its node's stop an instance may commit, and how long the old state may then be served. */
     private static final long LATE_COMMITS = 30_000;
 
     private record Commit(Instance writer, long began, long at) {}
@@ -81,32 +81,49 @@ final class HibernateWorkload extends ReadLeaseWorkload {
         }
     }
 
-    /** Each instance changes a row of its own after its node has stopped. Even a later joiner must evict that row. */
+    /**
+     * Each instance changes a row of its own after its node has stopped, just after every load of that row. Even a later
+     * joiner must evict it.
+     */
     private void readLateRow(Instance reader, Instance writer, int id) {
         if (writer.isRunning() || writer.wasKilled) {
             return;
         }
         SimulatedCache cache = caches.get(reader);
-        if (now() < writer.leftAt + LATE_COMMITS - 5_000) {
-            cache.load(id, "old").run();
-        } else if (now() > Math.max(writer.leftAt + LATE_COMMITS, writer.exitedAt) + 2 * PROMPT) {
+        Object cached = cache.get(id);
+        long lastCommit = writer.exitedAt + LATE_COMMITS - 5_000;
+        long loadedAt = cached instanceof Long time ? time : Math.max(writer.exitedAt, reader.readyAt);
+        if (cached == null && now() < lastCommit) {
+            cache.load(id, now()).run();
+        } else if (loadedAt < lastCommit
+                && now() > Math.max(loadedAt, noticedBy(reader, writer)) + LATE_COMMITS + PROMPT) {
             audit.check(
                     "a commit after a stop is evicted within 30 s",
-                    cache.get(id) == null,
-                    () -> reader + " at " + now() + " missed " + writer + ", which left at " + writer.leftAt,
-                    unless("a fault hid the leave", () -> timeline.during(writer.leftAt, writer.exitedAt)
-                            .anyMatch(Outage::separates)),
-                    unless("nobody could tell the joiner", () -> !hasWitness(reader, writer)));
+                    cached == null,
+                    () -> reader + " at " + now() + " had a load of " + loadedAt + ", and " + writer + " stopped at "
+                            + writer.exitedAt,
+                    unless(
+                            "the writer had been cut off for 30 s",
+                            () -> loadedAt
+                                    > Math.max(lastContact(reader, writer, writer.exitedAt), reader.readyAt)
+                                            + LATE_COMMITS
+                                            - PROMPT));
         }
     }
 
-    private boolean hasWitness(Instance reader, Instance writer) {
-        long told = Math.max(writer.leftAt, reader.readyAt) + PROMPT;
-        return timeline.instances.stream()
-                .anyMatch(witness -> witness.served(writer.leftAt - PROMPT, told)
-                        && !mayAwaitDial(witness, writer, writer.leftAt)
-                        && !mayAwaitDial(witness, reader, told)
-                        && timeline.wereConnected(witness, reader, reader.startedAt, told));
+    /** A reader that does not see the link close must wait for a timeout. */
+    private long noticedBy(Instance reader, Instance writer) {
+        long stop = writer.exitedAt;
+        return timeline.wereConnected(reader, writer, stop, stop + PROMPT) ? stop : stop + Timeline.RECOVERY;
+    }
+
+    /** Returns when the faults began that separate two instances at a time. A writer looks dead from then on. */
+    private long lastContact(Instance reader, Instance writer, long time) {
+        long onset = timeline.during(time, time)
+                .filter(outage -> outage.separates(reader, writer))
+                .mapToLong(Outage::onset)
+                .reduce(time, Math::min);
+        return onset < time ? lastContact(reader, writer, onset) : time;
     }
 
     private void check(Instance reader, List<Commit> commits, int value) {

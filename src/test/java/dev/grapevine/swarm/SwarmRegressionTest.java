@@ -339,6 +339,11 @@ class SwarmRegressionTest {
         verify(plan(1L, 3, Feature.HIBERNATE_CACHE).fault(STOP, 10000, 5000, 2).fault(STOP, 50000, 1000, 1));
     }
 
+    @Test
+    void anOnlyInstanceEvictsWhatItsPredecessorCommittedAfterItsStop() {
+        verify(plan(1L, 1, Feature.HIBERNATE_CACHE).fault(STOP, 5000, 1000, 0));
+    }
+
     private static void verify(Plan plan) {
         assertThat(new SwarmRun(plan).execute().audit.violations).isEmpty();
     }

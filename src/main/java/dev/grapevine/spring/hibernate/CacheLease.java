@@ -109,7 +109,8 @@ final class CacheLease {
             return null;
         }
         tracker.writers.caches(sender, request.roles());
-        boolean isGranted = tracker.confirmer.grant(sender.origin(), request.lease(), updateWriters().keySet());
+        boolean isGranted = tracker.confirmer.grant(
+                sender.origin(), request.lease(), updateWriters().keySet());
         List<Integer> cached = List.copyOf(roles.keySet());
         return new LeaseMessage(
                 isGranted ? tracker.leaseLength.toNanos() : 0,
@@ -121,7 +122,8 @@ final class CacheLease {
 
     /** Returns the peers to ask, including the members that have left and still run. */
     private synchronized Map<Origin, Member> updateWriters() {
-        Map<Origin, Member> peers = others(Stream.concat(node.members().stream(), tracker.service.responders().stream()));
+        Map<Origin, Member> peers =
+                others(Stream.concat(node.members().stream(), tracker.service.responders().stream()));
         Map<Origin, Member> linked = others(node.links().stream().map(LinkStatus::peer));
         long now = tracker.nanos();
         tracker.writers.update(origins(node.members()), peers, linked, isValid(grant.term, now), now);
@@ -241,7 +243,8 @@ final class CacheLease {
         Set<Integer> shared = new HashSet<>();
         String reason = null;
         for (Map.Entry<Integer, String> role : roles.entrySet()) {
-            Optional<String> lacking = checksRoles ? tracker.writers.lacking(role.getKey(), term.start()) : Optional.empty();
+            Optional<String> lacking =
+                    checksRoles ? tracker.writers.lacking(role.getKey(), term.start()) : Optional.empty();
             if (lacking.isEmpty()) {
                 shared.add(role.getKey());
             } else {

@@ -55,7 +55,8 @@ class GrapevineHibernateAutoConfiguration {
         Duration wait = isSimulated ? Duration.ZERO : eviction.evictionWait();
         ChangeTracker tracker = new ChangeTracker(node.grapevine(), caches, wait, properties.replicaLag(), clock);
         PropertySource<?> test = context.getEnvironment().getPropertySources().get("grapevineTest");
-        if (test != null && test.containsProperty("grapevine.seeds")) { // a test's own cluster, where a clear costs hits
+        if (test != null
+                && test.containsProperty("grapevine.seeds")) { // a test's own cluster, where a clear costs hits
             tracker.writers.ruleOutPredecessors();
         }
         CacheLease lease = new CacheLease(node, caches, tracker, properties.checkMembers(), isSimulated);

@@ -119,9 +119,14 @@ final class WriterTable {
      */
     synchronized void departed(Departure departure, List<Integer> roles, long askedAt) {
         long runningAt = askedAt - departure.age();
-        boolean isKnown = writers.containsKey(departure.origin());
-        Writer writer = writers.computeIfAbsent(departure.origin(), first -> new Writer(departure.name(), false));
-        writer.runningAt = isKnown ? later(writer.runningAt, runningAt) : runningAt;
+        Writer writer = writers.get(departure.origin());
+        if (writer == null) {
+            writer = new Writer(departure.name(), false);
+            writer.runningAt = runningAt;
+            writers.put(departure.origin(), writer);
+        } else if (runningAt - writer.runningAt > 0) {
+            writer.runningAt = runningAt;
+        }
         Set<Integer> cached = new HashSet<>(roles);
         departure.lacked().forEach(cached::remove);
         writer.roles.addAll(cached);
@@ -148,7 +153,9 @@ final class WriterTable {
             writer.runningAt = isRunning || writer.isMember ? now : writer.runningAt;
             writer.isMember = members.contains(origin);
             writer.absentSince = isRunning ? null : Objects.requireNonNullElse(writer.absentSince, now);
-            if (writer.absentSince != null && clearAfter(later(writer.absentSince, writer.runningAt), now)) {
+            if (writer.absentSince != null
+                    && clearAfter(writer.absentSince, now)
+                    && clearAfter(writer.runningAt, now)) {
                 slots.remove(origin, now);
                 writers.remove(origin);
             }
@@ -165,10 +172,6 @@ final class WriterTable {
             slots.clearUpTo(stop + DEPARTURE_NANOS);
         }
         return isOver;
-    }
-
-    private static long later(long one, long other) {
-        return one - other > 0 ? one : other;
     }
 
     /** Returns the name of a member that does not cache a role, and so does not announce its changes. */
