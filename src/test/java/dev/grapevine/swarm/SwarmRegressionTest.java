@@ -341,7 +341,7 @@ class SwarmRegressionTest {
 
     @Test
     void anOnlyInstanceEvictsWhatItsPredecessorCommittedAfterItsStop() {
-        verify(plan(1L, 1, Feature.HIBERNATE_CACHE).fault(STOP, 5000, 1000, 0));
+        verify(plan(1L, 1, Feature.HIBERNATE_CACHE).fault(STOP, 5000, 1000, 0).fault(STOP, 50000, 1000, 0));
     }
 
     private static void verify(Plan plan) {

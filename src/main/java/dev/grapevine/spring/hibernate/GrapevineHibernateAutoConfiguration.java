@@ -54,13 +54,17 @@ class GrapevineHibernateAutoConfiguration {
         boolean isSimulated = context.containsBean("grapevineSimulatedNode");
         Duration wait = isSimulated ? Duration.ZERO : eviction.evictionWait();
         ChangeTracker tracker = new ChangeTracker(node.grapevine(), caches, wait, properties.replicaLag(), clock);
-        PropertySource<?> test = context.getEnvironment().getPropertySources().get("grapevineTest");
-        if (test != null
-                && test.containsProperty("grapevine.seeds")) { // a test's own cluster, where a clear costs hits
+        if (isIsolatedTest(context)) {
             tracker.writers.ruleOutPredecessors();
         }
         CacheLease lease = new CacheLease(node, caches, tracker, properties.checkMembers(), isSimulated);
         return new HibernateCache(tracker, lease, properties);
+    }
+
+    /** A Spring test whose seeds are overridden starts a new cluster. A clear could make it miss an expected hit. */
+    private static boolean isIsolatedTest(ConfigurableApplicationContext context) {
+        PropertySource<?> test = context.getEnvironment().getPropertySources().get("grapevineTest");
+        return test != null && test.containsProperty("grapevine.seeds");
     }
 
     @Bean

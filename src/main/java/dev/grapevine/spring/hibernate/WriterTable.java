@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The other members that may change cached data, and what their departure does to the cache. An instance gets no event for
- * one that departed before it joined. It learns of it from its link and from the peers, and assumes one more that neither
- * reveals. Thread-safe.
+ * one that departed before it joined. Its link or a peer may reveal such a predecessor. Since neither need exist, the
+ * instance also assumes one that stopped just as it joined. Thread-safe.
  */
 final class WriterTable {
 
