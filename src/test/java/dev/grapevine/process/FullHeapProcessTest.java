@@ -3,9 +3,7 @@ package dev.grapevine.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.process.StateFiller.Shape;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
@@ -42,30 +40,8 @@ class FullHeapProcessTest {
     }
 
     private static void fill(Shape shape, String collector, Path directory) throws Exception {
-        Path output = directory.resolve("output.txt");
-        Process filler = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx96m",
-                        "-XX:+Use" + collector + "GC",
-                        "-XX:+ExitOnOutOfMemoryError",
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        HeapFiller.class.getName(),
-                        shape.name())
-                .redirectErrorStream(true)
-                .redirectOutput(output.toFile())
-                .start();
-        try {
-            assertThat(filler.waitFor(3, TimeUnit.MINUTES))
-                    .as("the process ends")
-                    .isTrue();
-        } finally {
-            filler.destroyForcibly();
-        }
-        String printed = Files.readString(output);
+        String printed = FillerProcess.run(HeapFiller.class, shape, directory, "-Xmx96m", "-XX:+Use" + collector + "GC");
         Matcher used = Pattern.compile("USED (\\d+)").matcher(printed);
-        assertThat(filler.exitValue()).as(printed).isZero();
         assertThat(used.find()).as(printed).isTrue();
         // The padding of large values is not free, and entries with a time to live may reach the budget first.
         int least = shape == Shape.VALUES_OF_210_KB || shape == Shape.EXPIRED_ENTRIES ? 75 : 80;

@@ -3,9 +3,7 @@ package dev.grapevine.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.process.StateFiller.Shape;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -33,28 +31,7 @@ class StateBudgetProcessTest {
     }
 
     private void fill(Shape shape, String collector) throws Exception {
-        Path output = directory.resolve("output.txt");
-        Process filler = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx128m",
-                        collector,
-                        "-XX:+ExitOnOutOfMemoryError",
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        StateFiller.class.getName(),
-                        shape.name())
-                .redirectErrorStream(true)
-                .redirectOutput(output.toFile())
-                .start();
-        try {
-            assertThat(filler.waitFor(3, TimeUnit.MINUTES))
-                    .as("the process ends")
-                    .isTrue();
-        } finally {
-            filler.destroyForcibly();
-        }
-        String printed = Files.readString(output);
+        String printed = FillerProcess.run(StateFiller.class, shape, directory, "-Xmx128m", collector);
         Matcher result = Pattern.compile("RESULT (\\d+) (\\d+) (\\d+)").matcher(printed);
         assertThat(result.find()).as(printed).isTrue();
         double estimated = Double.parseDouble(result.group(1));
