@@ -395,7 +395,7 @@ public final class GrapevineBuilder {
     /**
      * Sets the heap budget of the replicated state: all maps, the other data types and the enqueued jobs. The default is
      * three quarters of the maximum heap. Growth is refused earlier once less than a fifth of the heap is free, which
-     * the node first confirms with {@link System#gc()}.
+     * the node first confirms with a garbage collection.
      *
      * <p>A local write that would grow the state beyond the budget fails with a {@link
      * dev.grapevine.replicated.StateFullException}. Removals and the writes of other members are always applied, so give

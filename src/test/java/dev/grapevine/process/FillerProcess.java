@@ -29,7 +29,9 @@ final class FillerProcess {
                 .redirectOutput(output.toFile())
                 .start();
         try {
-            assertThat(filler.waitFor(3, TimeUnit.MINUTES)).as("the process ends").isTrue();
+            assertThat(filler.waitFor(3, TimeUnit.MINUTES))
+                    .as("the process ends")
+                    .isTrue();
         } finally {
             filler.destroyForcibly();
         }

@@ -12,8 +12,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs a {@link HeapFiller} on defaults, in a JVM that ends at its first {@link OutOfMemoryError}. */
+/** Runs a {@link HeapFiller} or a {@link GarbageFiller} on defaults. */
 @NullMarked
 @Tag("real-time")
 class FullHeapProcessTest {
@@ -39,14 +40,39 @@ class FullHeapProcessTest {
         fill(shape, collector, directory);
     }
 
+    @ParameterizedTest
+    @Tag("ci")
+    @ValueSource(strings = {"-XX:+DisableExplicitGC", "-XX:+ExplicitGCInvokesConcurrent"})
+    void garbageCausesNoRefusalWithoutAFullCollectionOnRequest(String option, @TempDir Path directory)
+            throws Exception {
+        String printed = FillerProcess.run(
+                HeapFiller.class, Shape.VALUES_OF_10_KB, directory, "-Xmx96m", "-XX:+UseG1GC", option);
+
+        assertThat(used(printed)).isBetween(80, 90);
+    }
+
+    @Test
+    @Tag("full")
+    void whatIsAllocatedDuringACollectionOfZgcCausesNoRefusal(@TempDir Path directory) throws Exception {
+        String printed =
+                FillerProcess.run(GarbageFiller.class, Shape.VALUES_OF_10_KB, directory, "-Xmx512m", "-XX:+UseZGC");
+
+        assertThat(used(printed)).isBetween(75, 90);
+    }
+
     private static void fill(Shape shape, String collector, Path directory) throws Exception {
-        String printed = FillerProcess.run(HeapFiller.class, shape, directory, "-Xmx96m", "-XX:+Use" + collector + "GC");
-        Matcher used = Pattern.compile("USED (\\d+)").matcher(printed);
-        assertThat(used.find()).as(printed).isTrue();
+        String printed =
+                FillerProcess.run(HeapFiller.class, shape, directory, "-Xmx96m", "-XX:+Use" + collector + "GC");
         // The padding of large values is not free, and entries with a time to live may reach the budget first.
         int least = shape == Shape.VALUES_OF_210_KB || shape == Shape.EXPIRED_ENTRIES ? 75 : 80;
-        assertThat(Integer.parseInt(used.group(1)))
+        assertThat(used(printed))
                 .as("the percentage of the heap in use after the refusal")
                 .isBetween(least, 90);
+    }
+
+    private static int used(String printed) {
+        Matcher used = Pattern.compile("USED (\\d+)").matcher(printed);
+        assertThat(used.find()).as(printed).isTrue();
+        return Integer.parseInt(used.group(1));
     }
 }

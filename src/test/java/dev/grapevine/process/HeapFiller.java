@@ -6,10 +6,13 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.process.StateFiller.Shape;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.StateFullException;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import javax.management.JMException;
+import javax.management.ObjectName;
 import org.jspecify.annotations.NullMarked;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
@@ -26,16 +29,15 @@ final class HeapFiller {
 
     private HeapFiller() {}
 
-    public static void main(String[] args) {
+    public static void main(String[] args) throws JMException {
         Shape shape = Shape.valueOf(args[0]);
         Grapevine node = StateFiller.start(shape, new AtomicLong(), List.of());
         ReplicatedMap<String, String> probes = node.map("probes", Codecs.utf8());
         probes.put("removed", "v").block();
-        occupy(MAX / 2, APPLICATION_DATA);
-        occupy(MAX / 4 * 3, new ArrayList<>()); // garbage that has survived a collection
+        occupy();
 
         StateFiller.writeUntil(StateFullException.class, StateFiller.writer(shape, node));
-        System.out.println("USED " + 100 * StateFiller.usedHeap() / MAX);
+        System.out.println("USED " + 100 * usedHeap() / Runtime.getRuntime().maxMemory());
 
         StateFiller.settle(shape, List.of(node));
         probes.remove("removed").block();
@@ -50,10 +52,25 @@ final class HeapFiller {
         Runtime.getRuntime().halt(0);
     }
 
-    private static void occupy(long target, List<byte[]> data) {
-        for (long used = StateFiller.usedHeap(); used < target; used += 1024) {
-            data.add(new byte[1000]);
+    /** Fills half of the heap, and another three tenths with garbage in between that has survived a collection. */
+    private static void occupy() throws JMException {
+        long pieces = (MAX / 2 - usedHeap()) / 1024;
+        List<byte[]> garbage = new ArrayList<>();
+        while (APPLICATION_DATA.size() < pieces) {
+            APPLICATION_DATA.add(new byte[1000]);
+            garbage.add(new byte[(int) (MAX * 3 / 10 / pieces) - 24]);
         }
-        System.out.println("OCCUPIED " + StateFiller.usedHeap() + " with " + data.size());
+        System.out.println("OCCUPIED " + usedHeap() + " with " + garbage.size());
+    }
+
+    /** A histogram starts with a full collection, whatever the JVM does about {@link System#gc()}. */
+    private static long usedHeap() throws JMException {
+        ManagementFactory.getPlatformMBeanServer()
+                .invoke(
+                        new ObjectName("com.sun.management:type=DiagnosticCommand"),
+                        "gcClassHistogram",
+                        new Object[] {new String[0]},
+                        new String[] {String[].class.getName()});
+        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
     }
 }

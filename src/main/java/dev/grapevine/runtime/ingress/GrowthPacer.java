@@ -4,13 +4,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 
 /**
  * Keeps members that write at the same time from filling the same free heap. Each admits writes by the state that it has
  * seen, and links shed what a busy peer cannot take. So each {@linkplain StateBudget#stride stride} of growth starts an
- * exchange with the peers, and the writes beyond a second stride wait for it. Until it ends, the budget keeps heap for what
- * the peers may have written. Confined to the event loop, unless noted.
+ * exchange with the peers. Until it ends, the budget keeps heap for what the peers may have written. Writes wait for it only
+ * if that makes the heap {@linkplain StateBudget#isTight tight}. Confined to the event loop, unless noted.
  */
 @NullMarked
 public final class GrowthPacer {
@@ -21,7 +22,8 @@ public final class GrowthPacer {
     /** The net growth by this member's plain writes that no exchange has covered. */
     private long grown;
 
-    private @Nullable Mono<Void> running;
+    private String lastStore = "";
+    private Sinks.@Nullable Empty<Void> running;
 
     /** @param exchange completes when both sides have all writes of a store, or after a timeout, without an error */
     public GrowthPacer(StateBudget budget, Function<String, Mono<Void>> exchange) {
@@ -37,18 +39,32 @@ public final class GrowthPacer {
     Mono<Void> afterWrite(String store, long sizeBefore, Mono<Void> wait, Scheduler eventLoop) {
         long growth = stateSize() - sizeBefore;
         add(growth);
-        Mono<Void> awaited = growth > 0 && grown > 2 * budget.stride() ? running : null;
-        if (running == null && grown > budget.stride()) {
-            long covered = grown;
-            awaited = exchange.apply(store)
-                    .doOnTerminate(() -> {
-                        running = null;
-                        add(-covered);
-                    })
-                    .cache();
-            running = awaited;
+        if (growth <= 0) {
+            return wait;
         }
-        return awaited == null ? wait : wait.and(awaited.timeout(WriteBackpressure.MAX_DELAY, Mono.empty(), eventLoop));
+        lastStore = store;
+        boolean isAhead = running == null || grown > 2 * budget.stride();
+        exchangeIfDue();
+        return running != null && isAhead && budget.isTight()
+                ? wait.and(running.asMono().timeout(WriteBackpressure.MAX_DELAY, Mono.empty(), eventLoop))
+                : wait;
+    }
+
+    private void exchangeIfDue() {
+        if (running != null || grown <= budget.stride()) {
+            return;
+        }
+        long covered = grown;
+        Sinks.Empty<Void> ended = Sinks.empty();
+        running = ended;
+        exchange.apply(lastStore)
+                .doOnTerminate(() -> {
+                    running = null;
+                    add(-covered);
+                    exchangeIfDue(); // no further write may come to release the heap that is kept for the rest
+                    ended.tryEmitEmpty();
+                })
+                .subscribe();
     }
 
     private void add(long bytes) {

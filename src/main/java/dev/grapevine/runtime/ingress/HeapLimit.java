@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.ingress;
 
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -35,7 +36,7 @@ public final class HeapLimit {
     private final long percent;
     private final long floor;
     private final LongSupplier used;
-    private final LongSupplier collector;
+    private final LongUnaryOperator collector;
     private final LongSupplier nanos;
 
     /** The size up to which the state may grow without another reading. */
@@ -43,6 +44,9 @@ public final class HeapLimit {
 
     /** The size at which the heap will probably be full. */
     private volatile long forecast = Long.MAX_VALUE;
+
+    /** The size for which the readings since the last collection show space, beyond the largest grant too. */
+    private volatile long proven;
 
     /** Whether the last collection found the heap full, and no reading was low since. */
     private volatile boolean isFull;
@@ -69,9 +73,9 @@ public final class HeapLimit {
      * @param max the size of the heap
      * @param floor the size up to which the state may always grow, since refusing it would not save the heap
      * @param used supplies the heap in use, including garbage
-     * @param collector collects the garbage, and supplies the heap in use
+     * @param collector collects the garbage, and returns the heap in use, which may include garbage up to its argument
      */
-    public HeapLimit(long max, long floor, LongSupplier used, LongSupplier collector, LongSupplier nanos) {
+    public HeapLimit(long max, long floor, LongSupplier used, LongUnaryOperator collector, LongSupplier nanos) {
         this.percent = max / 100;
         this.floor = floor;
         this.used = used;
@@ -82,15 +86,20 @@ public final class HeapLimit {
 
     /** Returns a limit that no state reaches, and that does not depend on the JVM. */
     public static HeapLimit none() {
-        return new HeapLimit(Long.MAX_VALUE / 2, Long.MAX_VALUE, () -> 0, () -> 0, () -> 0);
+        return new HeapLimit(Long.MAX_VALUE / 2, Long.MAX_VALUE, () -> 0, enough -> 0, () -> 0);
     }
 
     long smallestGrant() {
         return MIN_GRANT * percent;
     }
 
-    boolean isGranted(long size) {
-        return size <= granted;
+    /** Returns whether the state may have this size, with a reserve on top. That is not used, so it needs no grant. */
+    boolean isGranted(long size, long reserve) {
+        return size + reserve <= granted || (size <= granted && isProven(size + reserve));
+    }
+
+    boolean isProven(long size) {
+        return size <= proven;
     }
 
     boolean isFull() {
@@ -116,6 +125,7 @@ public final class HeapLimit {
         padding = size > floor ? unusable.getAsLong() : 0;
         long use = used.getAsLong();
         long reachable = size + grant(size, use);
+        proven = use < sampledUse ? reachable : Math.max(proven, reachable);
         // The first reading after a collection has the least garbage, so only that may lower the forecast.
         if (use < sampledUse && size > floor && size - forecastSize >= MIN_GRANT * percent) {
             forecastSize = size;
@@ -135,7 +145,7 @@ public final class HeapLimit {
             return true;
         }
         synchronized (collecting) {
-            if (isGranted(size)) {
+            if (size <= granted) {
                 return true;
             }
             long start = nanos.getAsLong();
@@ -143,7 +153,8 @@ public final class HeapLimit {
             if (isFull && !hasShrunk && start - collectedAt < backoff) {
                 return false;
             }
-            boolean hasSpace = grant(size, collector.getAsLong() + pending) > 0;
+            long use = collector.applyAsLong(LOW * percent - excessPadding() - pending);
+            boolean hasSpace = grant(size, use + pending) > 0;
             collectedAt = nanos.getAsLong();
             long duration = collectedAt - start;
             backoff = Math.max(MIN_BACKOFF * duration, isFull ? Math.min(2 * backoff, MAX_BACKOFF * duration) : 0);
@@ -153,9 +164,13 @@ public final class HeapLimit {
         }
     }
 
+    private long excessPadding() {
+        return Math.max(0, padding - SPARE * percent);
+    }
+
     /** Updates the grant with a reading, and returns the space that the reading proves; 0 if it is high. */
     private synchronized long grant(long size, long use) {
-        long load = use + Math.max(0, padding - SPARE * percent);
+        long load = use + excessPadding();
         long space = load <= LOW * percent ? (LOW + MIN_GRANT) * percent - load : 0;
         long wanted = space > 0 ? Math.max(granted, size + space) : granted;
         long capped = Math.max(floor, Math.min(wanted, size + MAX_GRANT * percent));

@@ -25,6 +25,9 @@ public final class StateBudget {
     /** Assuming more would refuse a single writer in a large cluster far too early. */
     private static final int MAX_RIVALS = 2;
 
+    /** How often a writer's wait can time out, and admit its next writes, before an exchange gives up on a peer. */
+    private static final int MAX_WAITS = 10;
+
     private static final String SETTING = "stateBudget, grapevine.state.budget";
     private static final String HEAP_SETTING = "what the heap can hold beside the application, -Xmx";
     private static final String REMEDY = "Remove entries, drop a store, or raise the heap or the budget of all members";
@@ -92,13 +95,13 @@ public final class StateBudget {
     public boolean fits(long growth) {
         long size = accepted() + growth;
         long unseen = unseen();
-        return size <= configured && (heap.isGranted(size + unseen) || heap.request(size + unseen, growth + unseen));
+        return size <= configured && (heap.isGranted(size, unseen) || heap.request(size + unseen, growth + unseen));
     }
 
     /** Returns whether {@link #fits} is true without a look at the heap. */
     public boolean surelyFits(long growth) {
         long size = accepted() + growth;
-        return size <= configured && heap.isGranted(size + unseen());
+        return size <= configured && heap.isGranted(size, unseen());
     }
 
     /**
@@ -107,6 +110,12 @@ public final class StateBudget {
      */
     private long unseen() {
         return rivals * Math.max(0, queued.getAsLong() + unshared.get() - stride());
+    }
+
+    /** Returns whether writers must wait for the peers, since the heap kept for these could soon cause a refusal. */
+    boolean isTight() {
+        long ahead = (1 + rivals) * (stride() + MAX_WAITS * queued.getAsLong());
+        return !heap.isProven(accepted() + unseen() + ahead);
     }
 
     /** Returns the growth by which each member may be ahead of its peers. The heap above the limit can take that. */

@@ -14,16 +14,17 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-/** The heap has 1,000 bytes, of which the application holds 500. A stride is 30. */
+/** The heap has 1,000 bytes, of which the application holds 500 unless noted. A stride is 30. */
 @NullMarked
 class GrowthPacerTest {
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+    private long application = 500;
     private long state;
     private final List<Sinks.Empty<Void>> exchanges = new ArrayList<>();
     private final StateBudget budget = new StateBudget(
             750,
-            new HeapLimit(1_000, 0, () -> 500 + state, () -> 500 + state, () -> 0),
+            new HeapLimit(1_000, 0, () -> application + state, enough -> application + state, () -> 0),
             () -> state,
             () -> 0,
             GrapevineObserver.NONE);
@@ -36,11 +37,41 @@ class GrowthPacerTest {
     private CompletableFuture<?> write(long growth) {
         long before = pacer.stateSize();
         state += growth;
+        budget.sampleHeap(false, () -> 0);
         return pacer.afterWrite("carts", before, Mono.empty(), time).toFuture();
     }
 
     @Test
-    void writesBeyondAStrideShareOneExchangeWithThePeers() {
+    void aSilentPeerDelaysNoWriteWhileTheHeapHasSpaceForItsGrowthToo() {
+        application = 50;
+        budget.setPeers(2);
+
+        while (state < 250) {
+            assertThat(budget.fits(10)).isTrue();
+            assertThat(write(10)).as("a write at %d", state).isCompleted();
+        }
+
+        assertThat(write(10)).isNotDone();
+        assertThat(budget.fits(10)).as("writers wait before they are refused").isTrue();
+    }
+
+    @Test
+    void theHeapKeptForThePeersIsReleasedWithoutAFurtherWrite() {
+        budget.setPeers(2);
+        write(31).cancel(false);
+        write(170).cancel(false);
+        exchanges.get(0).tryEmitEmpty().orThrow();
+        assertThat(budget.fits(1)).isFalse();
+
+        assertThat(exchanges).hasSize(2);
+        exchanges.get(1).tryEmitEmpty().orThrow();
+
+        assertThat(budget.fits(1)).isTrue();
+    }
+
+    @Test
+    void inATightHeapWritesBeyondAStrideShareOneExchangeWithThePeers() {
+        application = 800;
         assertThat(write(30)).isCompleted();
         List<CompletableFuture<?>> waiting = List.of(write(1), write(30));
         assertThat(waiting).noneMatch(CompletableFuture::isDone);
@@ -53,7 +84,8 @@ class GrowthPacerTest {
     }
 
     @Test
-    void aSilentPeerDelaysOnlyFastGrowthAndNoWriteForOverASecond() {
+    void inATightHeapASilentPeerDelaysOnlyFastGrowthAndNoWriteForOverASecond() {
+        application = 800;
         CompletableFuture<?> first = write(31);
         assertThat(write(20)).isCompleted();
         CompletableFuture<?> ahead = write(20);

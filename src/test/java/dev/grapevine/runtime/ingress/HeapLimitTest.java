@@ -28,7 +28,7 @@ class HeapLimitTest {
 
     private final StateBudget budget = new StateBudget(
             BUDGET,
-            new HeapLimit(HEAP, FLOOR, this::read, this::collect, () -> nanos),
+            new HeapLimit(HEAP, FLOOR, this::read, enough -> collect(), () -> nanos),
             () -> state,
             () -> 0,
             new GrapevineObserver() {
@@ -77,7 +77,7 @@ class HeapLimitTest {
         LongSupplier used = () -> (300L << 20) + state;
         StateBudget large = new StateBudget(
                 450L << 20,
-                new HeapLimit(600L << 20, 0, used, used, () -> nanos),
+                new HeapLimit(600L << 20, 0, used, enough -> used.getAsLong(), () -> nanos),
                 () -> state,
                 () -> 0,
                 new GrapevineObserver() {});
@@ -87,6 +87,19 @@ class HeapLimitTest {
             large.addUnshared(state <= maxUnshared ? 1 << 20 : 0);
         }
         return state >> 20;
+    }
+
+    @Test
+    void theReserveForThePeersForcesNoCollectionOfFreshGarbage() {
+        application = 100;
+        budget.setPeers(2);
+        growTo(200, 0);
+        garbage = 400;
+
+        budget.addUnshared(200);
+
+        assertThat(budget.fits(1)).isTrue();
+        assertThat(forced).isZero();
     }
 
     @Test
