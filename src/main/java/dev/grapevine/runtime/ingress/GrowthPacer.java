@@ -4,7 +4,6 @@ import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
-import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 
 /**
@@ -23,7 +22,7 @@ public final class GrowthPacer {
     private long grown;
 
     private String lastStore = "";
-    private Sinks.@Nullable Empty<Void> running;
+    private @Nullable Mono<Void> running;
 
     /** @param exchange completes when both sides have all writes of a store, or after a timeout, without an error */
     public GrowthPacer(StateBudget budget, Function<String, Mono<Void>> exchange) {
@@ -39,32 +38,30 @@ public final class GrowthPacer {
     Mono<Void> afterWrite(String store, long sizeBefore, Mono<Void> wait, Scheduler eventLoop) {
         long growth = stateSize() - sizeBefore;
         add(growth);
-        if (growth <= 0) {
+        if (growth <= 0 || grown <= budget.stride()) {
             return wait;
         }
         lastStore = store;
-        boolean isAhead = running == null || grown > 2 * budget.stride();
-        exchangeIfDue();
-        return running != null && isAhead && budget.isTight()
-                ? wait.and(running.asMono().timeout(WriteBackpressure.MAX_DELAY, Mono.empty(), eventLoop))
-                : wait;
+        if (running == null) {
+            // It repeats, because no further write may come to release the heap that is kept for the rest.
+            running = Mono.defer(this::exchangeOnce)
+                    .repeat(() -> grown > budget.stride())
+                    .then()
+                    .doOnTerminate(() -> running = null)
+                    .cache();
+        } else if (grown <= 2 * budget.stride()) {
+            return wait;
+        }
+        // The cache keeps the exchange running when a write does not wait for its end.
+        return wait.and(
+                budget.isTight()
+                        ? running.timeout(WriteBackpressure.MAX_DELAY, Mono.empty(), eventLoop)
+                        : running.or(Mono.empty()));
     }
 
-    private void exchangeIfDue() {
-        if (running != null || grown <= budget.stride()) {
-            return;
-        }
+    private Mono<Void> exchangeOnce() {
         long covered = grown;
-        Sinks.Empty<Void> ended = Sinks.empty();
-        running = ended;
-        exchange.apply(lastStore)
-                .doOnTerminate(() -> {
-                    running = null;
-                    add(-covered);
-                    exchangeIfDue(); // no further write may come to release the heap that is kept for the rest
-                    ended.tryEmitEmpty();
-                })
-                .subscribe();
+        return exchange.apply(lastStore).doOnTerminate(() -> add(-covered));
     }
 
     private void add(long bytes) {

@@ -51,6 +51,7 @@ class GrowthPacerTest {
             assertThat(write(10)).as("a write at %d", state).isCompleted();
         }
 
+        assertThat(exchanges).singleElement().matches(exchange -> exchange.currentSubscriberCount() == 1, "is running");
         assertThat(write(10)).isNotDone();
         assertThat(budget.fits(10)).as("writers wait before they are refused").isTrue();
     }
