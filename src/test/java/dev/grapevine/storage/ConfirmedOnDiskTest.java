@@ -220,7 +220,7 @@ class ConfirmedOnDiskTest {
 
             Mono<?> first = call.on(cluster.node(0), "key").cache();
             first.subscribe(null, error -> {});
-            cluster.advance(ofMillis(2_000));
+            cluster.advance(ofSeconds(2));
 
             for (Mono<?> pending : List.of(call.on(cluster.node(0), "later"), first)) {
                 assertThat(outcome(cluster, pending, LIMIT).getThrowable()).isInstanceOf(StorageException.class);

@@ -59,11 +59,11 @@ final class PutClassifier {
             return now - lastAt > timeout || (lapseAt != null && now - lapseAt > 0);
         }
 
-        Kind lapse(long now) {
-            isSlow = true;
+        /** Makes each further put a write. */
+        void close(long now) {
             unanswered = 0;
+            soleCaller = null;
             lapseAt = now - 1;
-            return Kind.WRITE;
         }
 
         boolean areAllBy(@Nullable Object caller) {
@@ -106,17 +106,20 @@ final class PutClassifier {
             return Kind.WRITE;
         }
         long elapsed = now - open.lastAt;
-        if (open.unanswered > 0 && elapsed > open.timeout) {
-            open.timeout = elapsed > MAX_LOAD_NANOS ? TIMEOUT_NANOS : 2 * elapsed;
-            return open.lapse(now);
+        if (elapsed > open.timeout) {
+            if (open.unanswered > 0) {
+                open.timeout = elapsed > MAX_LOAD_NANOS ? TIMEOUT_NANOS : 2 * elapsed;
+                open.isSlow = true;
+                open.close(now);
+            }
+            return Kind.WRITE;
         }
         if (open.lapseAt == null && now - open.firstAt < TIMEOUT_NANOS / 2) {
             open.timeout = TIMEOUT_NANOS;
         }
-        if (open.unanswered > 0 && open.areAllBy(caller)) {
+        if (open.areAllBy(caller)) {
             Kind kind = open.lapseAt == null ? Kind.LOAD : Kind.CONTESTED;
-            open.unanswered = 0;
-            open.lapseAt = now - 1;
+            open.close(now);
             if (open.timeout == TIMEOUT_NANOS) {
                 misses.remove(key);
             }
@@ -126,7 +129,9 @@ final class PutClassifier {
             return open.hasLapsed(now) ? Kind.WRITE : Kind.CONTESTED;
         }
         if (open.hasLapsed(now)) {
-            return open.lapse(now);
+            open.isSlow = true;
+            open.unanswered = 0;
+            return Kind.WRITE;
         }
         open.unanswered--;
         if (open.lapseAt == null) {

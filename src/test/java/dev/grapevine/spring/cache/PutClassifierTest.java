@@ -80,6 +80,14 @@ class PutClassifierTest {
     }
 
     @Test
+    void aWriteThatTakesTheOnlyMissContestsThePutOfItsCallerOnce() {
+        miss("reader", 0);
+        assertThat(put("writer", 1)).isEqualTo(LOAD);
+        assertThat(put("reader", 30)).isEqualTo(CONTESTED);
+        assertThat(put("reader", 30)).isEqualTo(WRITE);
+    }
+
+    @Test
     void aCallerWithdrawsOnlyItsOwnMisses() {
         miss("a", 0);
         puts.withdraw("tea", "b");
