@@ -38,6 +38,9 @@ final class PutClassifier {
     /** How long after a put those of overlapping loads may follow. */
     private static final long OVERLAP_NANOS = Duration.ofSeconds(2).toNanos();
 
+    /** How many times longer than the first a load that overlaps it may take. */
+    private static final int MAX_SPREAD = 4;
+
     private static final class Misses {
         int unanswered;
         long firstAt;
@@ -49,6 +52,9 @@ final class PutClassifier {
         /** When the unanswered ones lapse. Null until a put follows the last miss. */
         @Nullable Long lapseAt;
 
+        /** How long after the first miss the first put came. Valid while misses await their {@link #lapseAt}. */
+        long firstLoad;
+
         /** Whether a put has come after the lapse. If that was a slow load, the next one must not evict again. */
         boolean isSlow;
 
@@ -57,6 +63,11 @@ final class PutClassifier {
 
         boolean hasLapsed(long now) {
             return now - lastAt > timeout || (lapseAt != null && now - lapseAt > 0);
+        }
+
+        /** Overlapping loads of a key take a similar time, so a far later put has only met a spare miss. */
+        boolean mayBeLoading(long now) {
+            return unanswered > 0 && (lapseAt == null || now - lastAt <= MAX_SPREAD * firstLoad);
         }
 
         /** Makes each further put a write. */
@@ -107,7 +118,7 @@ final class PutClassifier {
         }
         long elapsed = now - open.lastAt;
         if (elapsed > open.timeout) {
-            if (open.unanswered > 0) {
+            if (open.mayBeLoading(now)) {
                 open.timeout = elapsed > MAX_LOAD_NANOS ? TIMEOUT_NANOS : 2 * elapsed;
                 open.isSlow = true;
                 open.close(now);
@@ -135,7 +146,8 @@ final class PutClassifier {
         }
         open.unanswered--;
         if (open.lapseAt == null) {
-            open.lapseAt = now + OVERLAP_NANOS + (open.isSlow ? 2 * (now - open.firstAt) : 0);
+            open.firstLoad = now - open.firstAt;
+            open.lapseAt = now + OVERLAP_NANOS + (open.isSlow ? 2 * open.firstLoad : 0);
         }
         return Kind.LOAD;
     }

@@ -123,6 +123,27 @@ class PutClassifierTest {
     }
 
     @Test
+    void aWriteLongAfterTheSpareMissOfAFastLoadLeavesTheTimeoutAtAMinute() {
+        miss("a", 0);
+        miss("b", 0);
+        assertThat(put("a", 1)).isEqualTo(LOAD);
+        assertThat(put("a", 600)).isEqualTo(WRITE);
+
+        miss("a", 1_000);
+        assertThat(put("a", 1_061)).isEqualTo(WRITE);
+    }
+
+    @Test
+    void aWriteFarLaterThanTheLoadBeforeItLeavesTheTimeoutAtAMinute() {
+        IntStream.range(0, 50).forEach(second -> miss(null, second));
+        assertThat(put(null, 50)).isEqualTo(LOAD);
+        assertThat(put(null, 600)).isEqualTo(WRITE);
+
+        miss(null, 1_000);
+        assertThat(put(null, 1_061)).isEqualTo(WRITE);
+    }
+
+    @Test
     void onlyTheLatestKeysAreKept() {
         IntStream.rangeClosed(0, 100_000).forEach(key -> puts.missed(key, null, 0));
         assertThat(puts.classify(0, null, 0)).isEqualTo(WRITE);
