@@ -189,7 +189,7 @@ final class DefaultGrapevine implements Grapevine {
             case BOUND -> JoinState.BOUND;
             case JOINED -> views.joinState().find().orElse(JoinState.JOINING);
             case LEAVING, LEFT, DRAINING, HANDING_OVER -> JoinState.LEFT;
-            case STOPPED -> JoinState.STOPPED;
+            case DETACHED, STOPPED -> JoinState.STOPPED;
         };
     }
 

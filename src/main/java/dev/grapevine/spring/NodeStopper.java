@@ -3,6 +3,7 @@ package dev.grapevine.spring;
 import dev.grapevine.Grapevine;
 import dev.grapevine.runtime.support.StopHook;
 import dev.grapevine.spring.restart.RestartableGrapevine;
+import dev.grapevine.spring.support.DeferredStop;
 import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.PendingSends;
 import java.lang.reflect.Method;
@@ -30,8 +31,19 @@ record NodeStopper(Grapevine grapevine, ConfigurableApplicationContext context, 
         }
         Mono<Void> flushed = Mono.when(pending.stream().map(PendingSends::flush).toList());
         long earlier = lostEvents();
-        StopHook hook = new StopHook(flushed, () -> lostEvents() - earlier);
+        StopHook hook = new StopHook(flushed, () -> lostEvents() - earlier, deferClose());
         return grapevine.stop().contextWrite(subscriber -> subscriber.put(StopHook.class, hook));
+    }
+
+    /** Leaves the close of the links to a bean of this context, if there is one and Spring is about to destroy it. */
+    private boolean deferClose() {
+        if (context.isClosed()
+                && context.getBeanFactory().getSingleton(DeferredStop.BEAN) instanceof DeferredStop deferred
+                && !context.containsBean("grapevineSimulatedNode")) { // whose time would not pass
+            deferred.defer();
+            return true;
+        }
+        return false;
     }
 
     /** A bean that has the node may open its first topic or map in its last task. */

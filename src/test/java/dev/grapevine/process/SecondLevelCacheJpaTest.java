@@ -62,11 +62,16 @@ class SecondLevelCacheJpaTest {
             serving.add(paused);
             awaitCached();
 
-            for (int old = 0; old < TestScale.size(1, 3); old++) {
+            for (int old = 0; old < TestScale.size(2, 3); old++) {
                 MemberProcess next = launch(database, "none");
                 writeUntil(() -> !next.told().isEmpty());
                 admit(next);
                 MemberProcess leaving = serving.remove(0);
+                if (old > 0) { // the first may run the last release
+                    assertThat(ask(leaving, "close")).isEqualTo("closing");
+                    awaitCached();
+                    writeAndRead(leaving);
+                }
                 leaving.say("stop");
                 writeUntil(leaving::hasEnded);
                 awaitCached();
@@ -120,8 +125,12 @@ class SecondLevelCacheJpaTest {
     }
 
     private void writeAndRead() {
+        writeAndRead(serving.get((price + 1) % serving.size()));
+    }
+
+    private void writeAndRead(MemberProcess writer) {
         price++;
-        assertThat(ask(serving.get(price % serving.size()), "write " + price)).isEqualTo("written");
+        assertThat(ask(writer, "write " + price)).isEqualTo("written");
         serving.forEach(
                 member -> assertThat(ask(member, "read")).as(member.name).startsWith(expected()));
     }

@@ -16,14 +16,17 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.test.StepVerifier;
 import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
 class ShutdownStepsTest {
 
     private static final Duration LIMIT = Duration.ofMinutes(2);
+    private static final Context KEEPS_LINKS = Context.of(StopHook.class, new StopHook(Mono.empty(), () -> 0, true));
 
     private final SimulatedCluster cluster =
             SimulatedCluster.builder().members(2).seed(1).start();
@@ -52,6 +55,54 @@ class ShutdownStepsTest {
     }
 
     @Test
+    void aDetachedNodeFailsEveryCallAndKeepsItsLinksUntilTheNextStop() {
+        cluster.await(cluster.node(1).queue("exports", Codecs.utf8()).work(job -> Mono.empty()), LIMIT);
+        List<Mono<?>> calls = List.of(
+                exports.send("a"),
+                exports.enqueue("a"),
+                node.topic("prices", Codecs.utf8()).publish("1"),
+                node.map("stock", Codecs.utf8()).put("a", "1"),
+                node.map("stock", Codecs.utf8()).getLatest("a"),
+                node.atomicMap("codes", Codecs.utf8()).put("a", "1"),
+                node.leases().run("a", LIMIT, lease -> Mono.empty()));
+
+        time(node.stop().contextWrite(KEEPS_LINKS));
+
+        assertThat(node.currentState()).isEqualTo(JoinState.STOPPED);
+        assertThat(time(Flux.merge(node.membership(), node.joinState(), exports.deadLetters())
+                        .then()))
+                .isLessThan(Duration.ofMillis(10));
+        assertThat(calls).allSatisfy(call -> assertThat(
+                        cluster.await(call.materialize(), Duration.ofMillis(10)).isOnError())
+                .isTrue());
+        cluster.advance(LIMIT);
+        assertThat(cluster.node(1).links()).hasSize(1);
+        assertThat(LogLines.withInfo("dev.grapevine.runtime.node.NodeShutdown", () -> time(node.stop())))
+                .singleElement()
+                .asString()
+                .containsPattern("stopped in \\d{1,3} ms");
+        cluster.advance(Duration.ofSeconds(2));
+        assertThat(cluster.node(1).links()).isEmpty();
+    }
+
+    @Test
+    void aDetachedNodeRefusesTheCallsOfAHandlerThatOutlastedTheDrain() {
+        Sinks.One<ContextView> handler = Sinks.one();
+        cluster.await(
+                exports.work(job -> Mono.deferContextual(context -> {
+                    handler.tryEmitValue(context);
+                    return Mono.never();
+                })),
+                LIMIT);
+        exports.send("a").onErrorComplete().subscribe();
+        ContextView context = cluster.await(handler.asMono(), LIMIT);
+
+        time(node.stop().contextWrite(KEEPS_LINKS));
+
+        assertThat(succeeds(exports.send("b").contextWrite(context))).isFalse();
+    }
+
+    @Test
     void stopLeavesBeforeItDrains() {
         startStuckJob();
         node.stop().subscribe();
@@ -74,7 +125,7 @@ class ShutdownStepsTest {
     void workThatIsDrainedWithTheLeaveSharesTheDeadline() {
         startStuckJob();
         Duration leave =
-                time(node.leave().contextWrite(Context.of(StopHook.class, new StopHook(Mono.never(), () -> 0))));
+                time(node.leave().contextWrite(Context.of(StopHook.class, new StopHook(Mono.never(), () -> 0, false))));
 
         assertThat(leave).isBetween(Duration.ofSeconds(20), Duration.ofSeconds(21));
         assertThat(time(node.stop())).isLessThan(Duration.ofSeconds(1));
@@ -83,7 +134,7 @@ class ShutdownStepsTest {
     @Test
     void pendingSendsThatNeverEndStayWithinTheDeadline() {
         startStuckJob();
-        Context hook = Context.of(StopHook.class, new StopHook(Mono.never(), () -> 0));
+        Context hook = Context.of(StopHook.class, new StopHook(Mono.never(), () -> 0, false));
 
         assertThat(time(node.stop().contextWrite(hook))).isBetween(Duration.ofSeconds(21), Duration.ofSeconds(22));
     }
@@ -150,7 +201,7 @@ class ShutdownStepsTest {
     @Test
     void theSummaryIncludesTheEventsThatAnIntegrationHasLost() {
         node.stop()
-                .contextWrite(Context.of(StopHook.class, new StopHook(Mono.empty(), () -> 39)))
+                .contextWrite(Context.of(StopHook.class, new StopHook(Mono.empty(), () -> 39, false)))
                 .subscribe();
 
         assertThat(summary()).endsWith("may be lost: 39 shared events");

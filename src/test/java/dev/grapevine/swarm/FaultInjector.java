@@ -4,6 +4,7 @@ import static dev.grapevine.swarm.Audit.unless;
 import static dev.grapevine.swarm.Audit.upTo;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.runtime.support.StopHook;
 import dev.grapevine.simulation.Partition;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.simulation.SimulationRandom;
@@ -16,6 +17,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
 
 /** Plays the platform: starts and ends the instances, and breaks their network and disks. */
 final class FaultInjector {
@@ -25,6 +27,9 @@ final class FaultInjector {
 
     /** The longest time from finding a target to striking it. */
     private static final long MAX_LAG = 100;
+
+    /** How long the destroy methods of an application with Hibernate's cache take. */
+    static final long DESTRUCTION = 2_000;
 
     private final SwarmRun run;
     private final SimulatedCluster cluster;
@@ -222,17 +227,30 @@ final class FaultInjector {
         if (instance.leftAt == Instance.NEVER) {
             instance.leftAt = timeline.now();
             Grapevine node = instance.node;
+            long destruction = run.plan.has(Feature.HIBERNATE_CACHE) ? DESTRUCTION : 0;
             run.offer(Fault.Aim.LEAVER, instance);
             instance.delay(0)
                     .then(node.start())
                     .then(instance.delay(1)) // the simulator fails if a stop overtakes its own call of start()
                     .then(lastRequests > 0 ? node.leave().then(finishRequests(instance, lastRequests)) : Mono.empty())
                     .doOnSuccess(done -> run.makeLastCalls(instance))
+                    .then(destruction > 0 ? destroyBeans(instance) : Mono.empty())
                     .then(node.stop())
                     .then(instance.delay(1)) // for the results of the last calls, which a real stop awaits
-                    .subscribe(done -> stopped(instance, timeline.now() - instance.leftAt - lastRequests), run::fail);
+                    .subscribe(
+                            done -> stopped(instance, timeline.now() - instance.leftAt - lastRequests - destruction),
+                            run::fail);
         }
         return instance.exited.asMono();
+    }
+
+    /** With Hibernate's cache, Spring keeps the links of a stopped node open for the commits of destroy methods. */
+    private Mono<?> destroyBeans(Instance instance) {
+        return instance.node
+                .stop()
+                .contextWrite(Context.of(StopHook.class, new StopHook(Mono.empty(), () -> 0, true)))
+                .doOnSuccess(detached -> run.runDestroyMethods(instance))
+                .then(instance.delay(DESTRUCTION));
     }
 
     private Mono<?> finishRequests(Instance leaver, long millis) {

@@ -26,7 +26,7 @@ final class HibernateWorkload extends ReadLeaseWorkload {
 
     private static final int HOT_ROWS = 3;
 
-    /** How long after its node's stop an instance may commit, and how long the old state may then be served. */
+    /** How long after its exit from the cluster an instance of 0.9.0 may commit, and how long the old state may then be served. */
     private static final long LATE_COMMITS = 30_000;
 
     private record Commit(Instance writer, long began, long at) {}
@@ -61,6 +61,17 @@ final class HibernateWorkload extends ReadLeaseWorkload {
         callLocal(writer, "a commit", 400, caches.get(writer).commit(id, database));
     }
 
+    /** The first reads renew the leases and fill the caches. */
+    @Override
+    void destroy(Instance instance, SimulationRandom random) {
+        for (int commit = 0; commit < 2; commit++) {
+            Mono<?> reads = Mono.fromRunnable(() -> readEverywhere(random)).then(instance.delay(50));
+            instance.delay(random.nextLong(FaultInjector.DESTRUCTION - 700))
+                    .thenMany(reads.repeat(2))
+                    .subscribe(null, run::fail, () -> write(instance, random));
+        }
+    }
+
     @Override
     void read(Instance reader, SimulationRandom random) {
         SimulatedCache cache = caches.get(reader);
@@ -82,8 +93,8 @@ final class HibernateWorkload extends ReadLeaseWorkload {
     }
 
     /**
-     * Each instance changes a row of its own after its node has stopped, just after every load of that row. Even a later
-     * joiner must evict it.
+     * Each instance changes a row of its own after its links have closed, as one of 0.9.0 can, just after every load of
+     * that row. Even a later joiner must evict it.
      */
     private void readLateRow(Instance reader, Instance writer, int id) {
         if (writer.isRunning() || writer.wasKilled) {

@@ -217,6 +217,11 @@ final class SwarmRun {
         instance.makesCalls = false;
     }
 
+    void runDestroyMethods(Instance instance) {
+        SimulationRandom random = SimulationRandom.derive(plan.seed(), "destroy methods of " + instance);
+        workloads.forEach(workload -> workload.destroy(instance, random));
+    }
+
     /** Announces that an instance matters at this moment, so that a fault can strike it. */
     void offer(Fault.Aim aim, Instance instance) {
         targets.tryEmitNext(new Target(aim, instance));

@@ -48,6 +48,9 @@ abstract class Workload {
         act(instance, random);
     }
 
+    /** Starts the destroy methods of an instance whose node has stopped, except for its links. */
+    void destroy(Instance instance, SimulationRandom random) {}
+
     /** Checks the end state, once the cluster has healed and been silent. */
     abstract void verify();
 

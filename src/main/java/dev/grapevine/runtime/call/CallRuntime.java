@@ -280,13 +280,27 @@ public final class CallRuntime {
 
     /** Ends all calls and cancels all handlers. Runs on the event loop, if the node has one. */
     public void close() {
+        closeJobs();
+        handlers.close();
+        gateway.close();
+        context.responders().clear();
+        closeQueues();
+    }
+
+    /** Ends the queues, but not the services. Runs on the event loop. */
+    public void detach() {
+        closeJobs();
+        closeQueues();
+    }
+
+    private void closeJobs() {
         JobLoop loop = jobs;
         if (loop != null) {
             loop.close();
         }
-        handlers.close();
-        gateway.close();
-        context.responders().clear();
+    }
+
+    private void closeQueues() {
         List.copyOf(queues.values()).forEach(QueueState::close);
     }
 

@@ -213,6 +213,7 @@ public final class LocalHandlers {
     void checkAccepting(ContextView subscriber) {
         if (lifecycle.hasReached(Phase.DRAINING)
                 && (gateway.isClosed()
+                        || (lifecycle.hasReached(Phase.DETACHED) && !subscriber.hasKey(NEEDED_UNTIL_STOP))
                         || !(drainsSubscribers
                                 || subscriber.hasKey(NEEDED_UNTIL_STOP)
                                 || Invocation.current(subscriber) != null

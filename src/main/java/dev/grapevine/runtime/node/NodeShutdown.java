@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -32,6 +33,9 @@ import reactor.core.scheduler.Schedulers;
 /**
  * The steps of a shutdown: leave, drain, hand over and close. Each runs once, after those before it. They share one
  * deadline, whose clock is paused between two steps, while the application stops its other parts.
+ *
+ * <p>A {@link StopHook} can ask for a step before the close, which detaches the application: its calls and streams end as in
+ * a close, but Hibernate's cache can still announce the commits of its destroy methods.
  */
 public final class NodeShutdown {
 
@@ -56,6 +60,8 @@ public final class NodeShutdown {
     private final ShutdownTimeouts timeouts;
     private final ShutdownSummary summary = new ShutdownSummary();
     private final Sinks.Empty<Void> linksClosed = Sinks.empty();
+    private final Sinks.Empty<Void> detached = Sinks.empty();
+    private final Sinks.Empty<Void> mayClose = Sinks.empty();
 
     private final Mono<Void> left = step(() -> handOverBuckets().then(Mono.defer(this::announce)));
     private final Mono<Void> drained = left.then(step(this::drainWork));
@@ -70,7 +76,7 @@ public final class NodeShutdown {
 
     private long drainEnd;
     private long earlierDeadLetters;
-    private volatile StopHook hook = new StopHook(Mono.empty(), () -> 0);
+    private volatile StopHook hook = new StopHook(Mono.empty(), () -> 0, false);
 
     /** Whether code on a user thread has subscribed to the stop, so that a topic handler may be waiting for it. */
     private volatile boolean isAwaitedByUser;
@@ -107,7 +113,13 @@ public final class NodeShutdown {
     /** A caller on one of the node's user threads may block there, so it is signalled before they are disposed. */
     public Mono<Void> stop() {
         return Mono.deferContextual(subscriber -> {
-            subscriber.<StopHook>getOrEmpty(StopHook.class).ifPresent(given -> hook = given);
+            Optional<StopHook> given = subscriber.getOrEmpty(StopHook.class);
+            hook = given.orElse(hook);
+            boolean keepsLinks = given.filter(StopHook::keepsLinks).isPresent();
+            if (!keepsLinks) {
+                mayClose.tryEmitEmpty();
+            }
+            Mono<Void> end = keepsLinks ? Mono.firstWithSignal(stopped, detached.asMono()) : stopped;
             boolean isOwnThread = node.config().ownsThreads()
                     && node.userThreads().stream()
                             .anyMatch(scheduler -> scheduler instanceof UserThreads users && users.isCurrent());
@@ -117,9 +129,7 @@ public final class NodeShutdown {
             } else if (node.config().environment().lifecycle() instanceof SimulatedScheduler) {
                 NodeCloser.forbidWaiting(subscriber);
             }
-            return isOwnThread
-                    ? onDedicatedThread(Mono.firstWithSignal(stopped, linksClosed.asMono())::publishOn)
-                    : stopped;
+            return isOwnThread ? onDedicatedThread(Mono.firstWithSignal(end, linksClosed.asMono())::publishOn) : end;
         });
     }
 
@@ -137,10 +147,12 @@ public final class NodeShutdown {
     private Mono<Void> stopNow() {
         node.ingress().ending();
         if (status.requestStop()) {
-            return logged("hand over", handedOver).then(closed);
+            return logged("hand over", handedOver)
+                    .then(Mono.defer(() -> hook.keepsLinks() ? logged("detach", detachAndWait()) : Mono.empty()))
+                    .then(closed);
         }
         resume(Cutoff.WORK);
-        endCalls();
+        endCalls(calls::close);
         // A bind in flight notices the stop and releases its port.
         return status.bindInFlight()
                 .then()
@@ -282,6 +294,29 @@ public final class NodeShutdown {
                 .then();
     }
 
+    private Mono<Void> detachAndWait() {
+        return Mono.defer(this::detach)
+                .subscribeOn(eventLoop())
+                .then(Mono.defer(() -> {
+                    spent = elapsed();
+                    detached.tryEmitEmpty();
+                    return mayClose.asMono().or(status.stopping());
+                }))
+                .publishOn(eventLoop());
+    }
+
+    /** Waits for the subscribers, which must end before the application destroys what they use. */
+    private Mono<Void> detach() {
+        resume(Cutoff.MESSAGES);
+        lifecycle.enter(Phase.DETACHED);
+        endCalls(calls::detach);
+        logged("give up pending redeliveries", node.acknowledgements()::tick);
+        Mono<Void> subscribers = onDedicatedThread(
+                timer -> endSubscribers(List.of(node.config().environment().delivery()), timer));
+        return deadLettersHandled(eventLoop())
+                .then(node.config().ownsThreads() && !isAwaitedByUser ? subscribers : Mono.empty());
+    }
+
     private Mono<Void> close() {
         resume(Cutoff.MESSAGES);
         Mono<Void> network = Mono.when(
@@ -290,7 +325,7 @@ public final class NodeShutdown {
         return Mono.defer(() -> {
                     node.handshake().setOpen(false);
                     status.becomeStopped();
-                    endCalls();
+                    endCalls(calls::close);
                     logged("give up pending redeliveries", node.acknowledgements()::tick);
                     logged("report lost messages", node.backlog()::close);
                     logged("clear the link meters", () -> node.observer().linksSampled(List.of()));
@@ -307,11 +342,11 @@ public final class NodeShutdown {
                         logged("dispose the transport", bound().transport().dispose())));
     }
 
-    private void endCalls() {
+    private void endCalls(Runnable endRequestsAndJobs) {
         logged("end the leases", leases::stop);
         logged("end the calls on atomic maps", atomicMaps::stop);
         logged("end pending calls", node.ingress()::close);
-        logged("end requests and jobs", calls::close);
+        logged("end requests and jobs", endRequestsAndJobs);
         logged("end rate limits", buckets::close);
         logged("complete the streams", node.views()::complete);
     }
@@ -333,28 +368,34 @@ public final class NodeShutdown {
             Mono<?> turn = status.bound() == null ? Mono.empty() : Mono.delay(Duration.ofMillis(1), eventLoop());
             return turn.doOnTerminate(this::report).then(transport);
         }
-        Supplier<Duration> limit = () -> until(Cutoff.THREADS, USERS_LIMIT);
         return onDedicatedThread(timer -> Mono.fromRunnable(linksClosed::tryEmitEmpty)
-                .thenMany(Flux.fromIterable(node.userThreads()).flatMap(Scheduler::disposeGracefully))
-                .then()
                 .subscribeOn(timer)
-                .timeout(limit.get(), Mono.fromRunnable(this::interruptUsers), timer)
-                // Asynchronous subscribers hold no thread while they work, and get the same time.
-                .and(poll(
-                        timer,
-                        limit,
-                        () -> node.views().topics().unconsumed() == 0
-                                && !node.acknowledgements().isHandling()))
+                .then(endSubscribers(node.userThreads(), timer))
                 .doOnTerminate(this::report)
                 .then(awaitEnd(transport, Cutoff.END, timer))
                 .publishOn(timer));
     }
 
-    private void interruptUsers() {
+    private Mono<Void> endSubscribers(List<Scheduler> threads, Scheduler timer) {
+        Supplier<Duration> limit = () -> until(Cutoff.THREADS, USERS_LIMIT);
+        return Flux.fromIterable(threads)
+                .flatMap(Scheduler::disposeGracefully)
+                .then()
+                .subscribeOn(timer)
+                .timeout(limit.get(), Mono.fromRunnable(() -> interrupt(threads)), timer)
+                // Asynchronous subscribers hold no thread while they work, and get the same time.
+                .and(poll(
+                        timer,
+                        limit,
+                        () -> node.views().topics().unconsumed() == 0
+                                && !node.acknowledgements().isHandling()));
+    }
+
+    private void interrupt(List<Scheduler> threads) {
         log.warn(
                 "{}: a subscriber is still running after the stop; interrupting it",
                 node.config().cluster());
-        node.userThreads().forEach(Scheduler::dispose);
+        threads.forEach(Scheduler::dispose);
     }
 
     private void report() {

@@ -8,5 +8,6 @@ import reactor.core.publisher.Mono;
  *
  * @param work is awaited within the deadline
  * @param lostEvents supplies a count for the summary
+ * @param keepsLinks whether the stop ends when the node is detached from its application. The next stop closes the links
  */
-public record StopHook(Mono<Void> work, LongSupplier lostEvents) {}
+public record StopHook(Mono<Void> work, LongSupplier lostEvents, boolean keepsLinks) {}

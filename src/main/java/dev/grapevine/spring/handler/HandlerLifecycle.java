@@ -130,7 +130,7 @@ final class HandlerLifecycle
         Mono<Void> drained =
                 Mono.when(registrations.stream().map(Serving::drain).toList());
         if (!registrations.isEmpty() && isNodeClosing(context)) {
-            StopHook hook = new StopHook(drained, () -> 0);
+            StopHook hook = new StopHook(drained, () -> 0, false);
             waiter.await(grapevine.leave().contextWrite(subscriber -> subscriber.put(StopHook.class, hook)));
         } else {
             Waiter.awaitAtMost(drained, drainTimeout);

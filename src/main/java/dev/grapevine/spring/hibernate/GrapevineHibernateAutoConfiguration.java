@@ -5,6 +5,7 @@ import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.cache.GrapevineCacheAutoConfiguration;
 import dev.grapevine.spring.support.DaemonPools;
+import dev.grapevine.spring.support.DeferredStop;
 import dev.grapevine.spring.support.GrapevineEvictionProperties;
 import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.OnEnabled;
@@ -28,6 +29,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.PropertySource;
 import reactor.core.publisher.Mono;
@@ -40,7 +42,14 @@ import reactor.core.scheduler.Scheduler;
 @Import({DaemonPools.class, ManagedNode.class})
 class GrapevineHibernateAutoConfiguration {
 
+    /** Precedes the cache, and so outlives the session factories. Any destroy method before theirs can commit. */
+    @Bean(DeferredStop.BEAN)
+    DeferredStop grapevineDeferredStop(ManagedNode node) {
+        return new DeferredStop(node);
+    }
+
     @Bean
+    @DependsOn(DeferredStop.BEAN)
     HibernateCache grapevineHibernateCache(
             ManagedNode node,
             SharedCaches caches,

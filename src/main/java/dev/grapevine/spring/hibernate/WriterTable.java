@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class WriterTable {
 
-    /** Destroy methods can commit after their node has stopped, and a member that has died may have a commit in flight. */
+    /**
+     * How long a departed member may still commit. One that has died may have a commit in flight, and one of 0.9.0 or
+     * without the cache runs its destroy methods after its links have closed.
+     */
     static final long DEPARTURE_NANOS = Duration.ofSeconds(30).toNanos();
 
     /** Ends early, because a report that reached a peer after its own removal of the writer would clear its cache again. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.LogLines;
 import dev.grapevine.cache.SharedCaches;
+import dev.grapevine.runtime.support.StopHook;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.simulation.SimulatedClusterBuilder;
 import dev.grapevine.spring.support.ManagedNode;
@@ -27,6 +28,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
+import reactor.util.context.Context;
 
 /** When a member may use its cache, in virtual time. */
 @NullMarked
@@ -224,9 +226,43 @@ class CacheLeaseTest {
         List<String> warnings =
                 LogLines.of(ChangeTracker.class.getName(), () -> trackers.get(1).publishAndAwait(List.of(slot)));
 
-        assertThat(warnings).singleElement().asString().contains("@PreDestroy");
+        assertThat(warnings).singleElement().asString().contains("after Grapevine was stopped");
         assertThat(coversAfter(0, PRODUCTS, ofSeconds(26))).isTrue();
         assertThat(cutoff(0, slot)).isGreaterThan(loaded);
+    }
+
+    /** A peer that is cut off misses the lock and its release, and the node publishes no eviction any more. */
+    @ParameterizedTest
+    @CsvSource({"1, false", "1, true", "100, false", "100, true"})
+    void aCommitOfADetachedNodeIsEvictedOnAPeerAndAJoiner(int seconds, boolean isCutOff) {
+        startThree(SimulatedCluster.builder());
+        StopHook hook = new StopHook(Mono.empty(), () -> 0, true);
+        cluster.await(cluster.node(1).stop().contextWrite(Context.of(StopHook.class, hook)), ofSeconds(5));
+        cluster.advance(ofSeconds(seconds));
+        List<Integer> readers = List.of(0, join("products"));
+        assertThat(readers).allMatch(reader -> coversAfter(reader, PRODUCTS, ofSeconds(1)));
+        int slot = SlotTable.slot(PRODUCTS, 1L);
+        List<Long> loaded =
+                readers.stream().map(reader -> trackers.get(reader).now()).toList();
+        if (isCutOff) {
+            cluster.partition(Set.of(1), Set.copyOf(readers));
+        }
+
+        ChangeTracker writer = trackers.get(1);
+        SlotTable.Lock lock = writer.slots.lock(List.of(slot), writer.nanos());
+        cluster.await(writer.sendLocks(), ofSeconds(1));
+        assertThat(readers).allMatch(reader -> !covers(reader, PRODUCTS) || cutoff(reader, slot) == Long.MAX_VALUE);
+        writer.commit(lock, lock.slots(), List.of());
+        cluster.advance(ofMillis(500));
+        cluster.heal();
+
+        for (int index = 0; index < readers.size(); index++) {
+            int reader = readers.get(index);
+            assertThat(cluster.runUntil(() -> covers(reader, PRODUCTS), ofSeconds(5)))
+                    .isTrue();
+            assertThat(cutoff(reader, slot))
+                    .isBetween(loaded.get(index), trackers.get(reader).now());
+        }
     }
 
     @Test

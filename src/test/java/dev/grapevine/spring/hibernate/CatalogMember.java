@@ -11,14 +11,22 @@ import java.util.List;
 import org.hibernate.Session;
 import org.hibernate.SessionFactory;
 import org.jspecify.annotations.NullMarked;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 
 /** A Spring Boot application with JPA that obeys the lines of its input. Its arguments are a name, an address and seeds. */
 @NullMarked
 @EnableAutoConfiguration
 public final class CatalogMember {
+
+    private static final BufferedReader INPUT =
+            new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+
+    private static boolean isClosing;
 
     private CatalogMember() {}
 
@@ -31,15 +39,33 @@ public final class CatalogMember {
                 "--grapevine.name=" + arguments[0],
                 "--grapevine.bind=" + arguments[1],
                 "--grapevine.seeds=" + String.join(",", List.of(arguments).subList(2, arguments.length)))) {
-            SessionFactory factory = context.getBean(EntityManagerFactory.class).unwrap(SessionFactory.class);
             answer("started");
-            BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-            for (String line = input.readLine(); line != null && !line.equals("stop"); line = input.readLine()) {
-                String[] command = line.split(" ");
-                long before = factory.getStatistics().getPrepareStatementCount();
-                String result = factory.fromTransaction(session -> obey(session, command));
-                answer(result + (factory.getStatistics().getPrepareStatementCount() == before ? " cached" : ""));
+            obeyInput(context.getBean(EntityManagerFactory.class));
+        }
+    }
+
+    /** After the command {@code close}, a destroy method reads the input. It declares no dependency on the factory. */
+    @Bean
+    DisposableBean service(ObjectProvider<EntityManagerFactory> factory) {
+        return () -> {
+            if (isClosing) {
+                answer("closing");
+                obeyInput(factory.getObject());
             }
+        };
+    }
+
+    private static void obeyInput(EntityManagerFactory entities) throws IOException {
+        SessionFactory factory = entities.unwrap(SessionFactory.class);
+        for (String line = INPUT.readLine(); line != null && !line.equals("stop"); line = INPUT.readLine()) {
+            if (line.equals("close")) {
+                isClosing = true;
+                return;
+            }
+            String[] command = line.split(" ");
+            long before = factory.getStatistics().getPrepareStatementCount();
+            String result = factory.fromTransaction(session -> obey(session, command));
+            answer(result + (factory.getStatistics().getPrepareStatementCount() == before ? " cached" : ""));
         }
     }
 
