@@ -188,8 +188,8 @@ final class DefaultGrapevine implements Grapevine {
             case NEW -> JoinState.NEW;
             case BOUND -> JoinState.BOUND;
             case JOINED -> views.joinState().find().orElse(JoinState.JOINING);
-            case LEAVING, LEFT, DRAINING, HANDING_OVER -> JoinState.LEFT;
-            case DETACHED, STOPPED -> JoinState.STOPPED;
+            case LEAVING, LEFT, DRAINING, HANDING_OVER, DETACHED -> JoinState.LEFT;
+            case STOPPED -> JoinState.STOPPED;
         };
     }
 

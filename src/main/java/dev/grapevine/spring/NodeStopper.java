@@ -35,7 +35,7 @@ record NodeStopper(Grapevine grapevine, ConfigurableApplicationContext context, 
         return grapevine.stop().contextWrite(subscriber -> subscriber.put(StopHook.class, hook));
     }
 
-    /** Leaves the close of the links to a bean of this context, if there is one and Spring is about to destroy it. */
+    /** Leaves the end of the stop to a bean of this context, if there is one and Spring is about to destroy it. */
     private boolean deferClose() {
         if (context.isClosed()
                 && context.getBeanFactory().getSingleton(DeferredStop.BEAN) instanceof DeferredStop deferred

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.LogLines;
+import dev.grapevine.cache.SharedCache;
+import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.queue.WorkQueue;
@@ -14,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
@@ -55,20 +58,18 @@ class ShutdownStepsTest {
     }
 
     @Test
-    void aDetachedNodeFailsEveryCallAndKeepsItsLinksUntilTheNextStop() {
+    void aDetachedNodeEndsItsStreamsAndStillPublishesAndWritesUntilTheNextStop() {
         cluster.await(cluster.node(1).queue("exports", Codecs.utf8()).work(job -> Mono.empty()), LIMIT);
         List<Mono<?>> calls = List.of(
                 exports.send("a"),
                 exports.enqueue("a"),
-                node.topic("prices", Codecs.utf8()).publish("1"),
-                node.map("stock", Codecs.utf8()).put("a", "1"),
                 node.map("stock", Codecs.utf8()).getLatest("a"),
+                node.map("stock", Codecs.utf8()).withReadYourWrites().put("b", "1"),
                 node.atomicMap("codes", Codecs.utf8()).put("a", "1"),
                 node.leases().run("a", LIMIT, lease -> Mono.empty()));
 
         time(node.stop().contextWrite(KEEPS_LINKS));
 
-        assertThat(node.currentState()).isEqualTo(JoinState.STOPPED);
         assertThat(time(Flux.merge(node.membership(), node.joinState(), exports.deadLetters())
                         .then()))
                 .isLessThan(Duration.ofMillis(10));
@@ -76,13 +77,19 @@ class ShutdownStepsTest {
                         cluster.await(call.materialize(), Duration.ofMillis(10)).isOnError())
                 .isTrue());
         cluster.advance(LIMIT);
-        assertThat(cluster.node(1).links()).hasSize(1);
+        List<String> received = new ArrayList<>();
+        cluster.node(1).topic("prices", Codecs.utf8()).messages().subscribe(message -> received.add(message.value()));
+        cluster.advance(Duration.ofSeconds(1));
+        time(node.topic("prices", Codecs.utf8()).publish("1"));
+        time(node.map("stock", Codecs.utf8()).put("a", "1"));
         assertThat(LogLines.withInfo("dev.grapevine.runtime.node.NodeShutdown", () -> time(node.stop())))
                 .singleElement()
                 .asString()
                 .containsPattern("stopped in \\d{1,3} ms");
         cluster.advance(Duration.ofSeconds(2));
         assertThat(cluster.node(1).links()).isEmpty();
+        assertThat(received).containsExactly("1");
+        assertThat(cluster.node(1).map("stock", Codecs.utf8()).get("a")).contains("1");
     }
 
     @Test
@@ -100,6 +107,22 @@ class ShutdownStepsTest {
         time(node.stop().contextWrite(KEEPS_LINKS));
 
         assertThat(succeeds(exports.send("b").contextWrite(context))).isFalse();
+    }
+
+    @Test
+    void steadyWaitsForEvictionsDoNotDelayAStop() {
+        List<SharedCache<String>> caches = Stream.of(0, 1)
+                .map(member -> new SharedCaches(cluster.node(member), cluster.scheduler(member))
+                        .registerTracked("prices", Codecs.utf8(), key -> {}, () -> {}))
+                .toList();
+        Flux.interval(Duration.ofNanos(300_000), cluster.scheduler(0))
+                .take(Duration.ofSeconds(3), cluster.scheduler(0))
+                .doOnNext(tick -> caches.get(0).evict("tea"))
+                .flatMap(tick -> caches.get(0).awaitPeers(Duration.ofMillis(250)))
+                .subscribe();
+        cluster.advance(Duration.ofMillis(200));
+
+        assertThat(time(node.stop())).isLessThan(Duration.ofMillis(500));
     }
 
     @Test

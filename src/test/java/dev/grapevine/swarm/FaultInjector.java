@@ -28,7 +28,7 @@ final class FaultInjector {
     /** The longest time from finding a target to striking it. */
     private static final long MAX_LAG = 100;
 
-    /** How long the destroy methods of an application with Hibernate's cache take. */
+    /** How long the destroy methods of an application with caches take. */
     static final long DESTRUCTION = 2_000;
 
     private final SwarmRun run;
@@ -227,7 +227,8 @@ final class FaultInjector {
         if (instance.leftAt == Instance.NEVER) {
             instance.leftAt = timeline.now();
             Grapevine node = instance.node;
-            long destruction = run.plan.has(Feature.HIBERNATE_CACHE) ? DESTRUCTION : 0;
+            long destruction =
+                    run.plan.has(Feature.HIBERNATE_CACHE) || run.plan.has(Feature.SPRING_CACHES) ? DESTRUCTION : 0;
             run.offer(Fault.Aim.LEAVER, instance);
             instance.delay(0)
                     .then(node.start())
@@ -244,7 +245,7 @@ final class FaultInjector {
         return instance.exited.asMono();
     }
 
-    /** With Hibernate's cache, Spring keeps the links of a stopped node open for the commits of destroy methods. */
+    /** With caches, Spring pauses the stop for the changes of destroy methods. */
     private Mono<?> destroyBeans(Instance instance) {
         return instance.node
                 .stop()

@@ -61,15 +61,9 @@ final class HibernateWorkload extends ReadLeaseWorkload {
         callLocal(writer, "a commit", 400, caches.get(writer).commit(id, database));
     }
 
-    /** The first reads renew the leases and fill the caches. */
     @Override
     void destroy(Instance instance, SimulationRandom random) {
-        for (int commit = 0; commit < 2; commit++) {
-            Mono<?> reads = Mono.fromRunnable(() -> readEverywhere(random)).then(instance.delay(50));
-            instance.delay(random.nextLong(FaultInjector.DESTRUCTION - 700))
-                    .thenMany(reads.repeat(2))
-                    .subscribe(null, run::fail, () -> write(instance, random));
-        }
+        writeInDestroyMethods(instance, random);
     }
 
     @Override

@@ -42,6 +42,16 @@ abstract class ReadLeaseWorkload extends Workload {
                 .subscribe(due -> call.run(), run::fail);
     }
 
+    /** The first reads renew the leases and fill the caches. */
+    final void writeInDestroyMethods(Instance instance, SimulationRandom random) {
+        for (int write = 0; write < 2; write++) {
+            Mono<?> reads = Mono.fromRunnable(() -> readEverywhere(random)).then(instance.delay(50));
+            instance.delay(random.nextLong(FaultInjector.DESTRUCTION - 700))
+                    .thenMany(reads.repeat(2))
+                    .subscribe(null, run::fail, () -> write(instance, random));
+        }
+    }
+
     /** A paused instance reads as soon as it wakes, and a starting one before it is ready. */
     final void readEverywhere(SimulationRandom random) {
         running().stream()

@@ -193,6 +193,11 @@ final class SpringCacheWorkload extends ReadLeaseWorkload {
     }
 
     @Override
+    void destroy(Instance instance, SimulationRandom random) {
+        writeInDestroyMethods(instance, random);
+    }
+
+    @Override
     void read(Instance reader, SimulationRandom random) {
         Cache cache = caches.get(reader);
         Optional<Change> missed = IntStream.range(0, ROWS)

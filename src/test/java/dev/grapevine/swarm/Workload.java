@@ -48,7 +48,7 @@ abstract class Workload {
         act(instance, random);
     }
 
-    /** Starts the destroy methods of an instance whose node has stopped, except for its links. */
+    /** Starts the destroy methods of an instance whose node is detached. */
     void destroy(Instance instance, SimulationRandom random) {}
 
     /** Checks the end state, once the cluster has healed and been silent. */

@@ -18,7 +18,7 @@ public enum Phase {
     DRAINING,
     /** Has cancelled the remaining work, and hands over the last jobs, writes and messages. */
     HANDING_OVER,
-    /** Has stopped for its application, and still carries the requests that are needed until the stop. Usually skipped. */
+    /** Has ended its application's streams, and still carries what its caches send. Usually skipped. */
     DETACHED,
     STOPPED
 }

@@ -213,12 +213,19 @@ public final class LocalHandlers {
     void checkAccepting(ContextView subscriber) {
         if (lifecycle.hasReached(Phase.DRAINING)
                 && (gateway.isClosed()
-                        || (lifecycle.hasReached(Phase.DETACHED) && !subscriber.hasKey(NEEDED_UNTIL_STOP))
+                        || lifecycle.hasReached(Phase.DETACHED)
                         || !(drainsSubscribers
                                 || subscriber.hasKey(NEEDED_UNTIL_STOP)
                                 || Invocation.current(subscriber) != null
                                 || invocations.keySet().stream().anyMatch(id -> id <= lastBeforeStop)))) {
             throw StoppedErrors.create();
+        }
+    }
+
+    /** A detached node has no drain left to prolong, and its caches await their peers with single requests. */
+    void checkAcceptingRequest(ContextView subscriber) {
+        if (lifecycle.phase() != Phase.DETACHED) {
+            checkAccepting(subscriber);
         }
     }
 

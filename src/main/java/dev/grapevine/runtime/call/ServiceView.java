@@ -123,7 +123,7 @@ record ServiceView<Q, R>(
 
     private Mono<R> request(Q value, TraceSpan span) {
         return Mono.create(sink -> {
-            handlers.checkAccepting(sink.contextView());
+            handlers.checkAcceptingRequest(sink.contextView());
             Bytes payload = encode(value, span);
             inFlight.acquire(HeaderedBytes.size(payload));
             new SingleCall<>(this, command(timeout(), 0, payload), sink, true).start();

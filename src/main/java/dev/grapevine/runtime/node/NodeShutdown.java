@@ -34,8 +34,8 @@ import reactor.core.scheduler.Schedulers;
  * The steps of a shutdown: leave, drain, hand over and close. Each runs once, after those before it. They share one
  * deadline, whose clock is paused between two steps, while the application stops its other parts.
  *
- * <p>A {@link StopHook} can ask for a step before the close, which detaches the application: its calls and streams end as in
- * a close, but Hibernate's cache can still announce the commits of its destroy methods.
+ * <p>A {@link StopHook} can have the application detached before the last handover. Its streams then end as in a close, and
+ * the shutdown pauses, so that its caches can still announce the changes of its destroy methods.
  */
 public final class NodeShutdown {
 
@@ -147,12 +147,10 @@ public final class NodeShutdown {
     private Mono<Void> stopNow() {
         node.ingress().ending();
         if (status.requestStop()) {
-            return logged("hand over", handedOver)
-                    .then(Mono.defer(() -> hook.keepsLinks() ? logged("detach", detachAndWait()) : Mono.empty()))
-                    .then(closed);
+            return logged("hand over", handedOver).then(closed);
         }
         resume(Cutoff.WORK);
-        endCalls(calls::close);
+        endCalls();
         // A bind in flight notices the stop and releases its port.
         return status.bindInFlight()
                 .then()
@@ -245,11 +243,8 @@ public final class NodeShutdown {
                         awaitWork(
                                 () -> calls.jobs().isIdle() && areClusterCallsDrained()), // those begun since the drain
                         Mono.defer(this::releaseWork),
-                        Mono.defer(() -> awaitEnd(
-                                        logged("send pending events", hook.work()), Cutoff.RELEASE, eventLoop()))
-                                .publishOn(eventLoop()),
-                        await(Cutoff.RELEASE, TRANSFER_LIMIT, links::isFetched),
-                        await(Cutoff.RELEASE, FLUSH_LIMIT, links::isDrained),
+                        sendPending(),
+                        Mono.defer(() -> hook.keepsLinks() ? detach().then(sendPending()) : Mono.empty()),
                         Mono.defer(this::handOverData),
                         await(Cutoff.MESSAGES, TRANSFER_LIMIT, links::isCaughtUp),
                         await(Cutoff.MESSAGES, FLUSH_LIMIT, links::isDrained))
@@ -275,6 +270,39 @@ public final class NodeShutdown {
                 }));
     }
 
+    private Mono<Void> sendPending() {
+        PeerLinks links = bound().links();
+        return Flux.concat(
+                        Mono.defer(() -> awaitEnd(
+                                        logged("send pending events", hook.work()), Cutoff.RELEASE, eventLoop()))
+                                .publishOn(eventLoop()),
+                        await(Cutoff.RELEASE, TRANSFER_LIMIT, links::isFetched),
+                        await(Cutoff.RELEASE, FLUSH_LIMIT, links::isDrained))
+                .then();
+    }
+
+    /** Completes at the next stop. The subscribers end first, because the application is about to destroy what they use. */
+    private Mono<Void> detach() {
+        lifecycle.enter(Phase.DETACHED);
+        endClusterCalls();
+        logged("end the jobs", calls::detach);
+        logged("end rate limits", buckets::close);
+        logged("complete the streams", node.views()::completeStreams);
+        logged("give up pending redeliveries", node.acknowledgements()::tick);
+        Mono<Void> subscribers = onDedicatedThread(
+                timer -> endSubscribers(List.of(node.config().environment().delivery()), timer));
+        Mono<Void> ended = deadLettersHandled(eventLoop())
+                .then(node.config().ownsThreads() && !isAwaitedByUser ? subscribers : Mono.empty());
+        return awaitEnd(ended, Cutoff.RELEASE, eventLoop())
+                .then(Mono.defer(() -> {
+                    spent = elapsed();
+                    detached.tryEmitEmpty();
+                    return mayClose.asMono();
+                }))
+                .publishOn(eventLoop())
+                .doOnSuccess(none -> resume(Cutoff.RELEASE));
+    }
+
     /** Refuses further writes and messages, which no peer would receive. */
     private Mono<Void> handOverData() {
         node.ingress().endWrites();
@@ -294,29 +322,6 @@ public final class NodeShutdown {
                 .then();
     }
 
-    private Mono<Void> detachAndWait() {
-        return Mono.defer(this::detach)
-                .subscribeOn(eventLoop())
-                .then(Mono.defer(() -> {
-                    spent = elapsed();
-                    detached.tryEmitEmpty();
-                    return mayClose.asMono().or(status.stopping());
-                }))
-                .publishOn(eventLoop());
-    }
-
-    /** Waits for the subscribers, which must end before the application destroys what they use. */
-    private Mono<Void> detach() {
-        resume(Cutoff.MESSAGES);
-        lifecycle.enter(Phase.DETACHED);
-        endCalls(calls::detach);
-        logged("give up pending redeliveries", node.acknowledgements()::tick);
-        Mono<Void> subscribers = onDedicatedThread(
-                timer -> endSubscribers(List.of(node.config().environment().delivery()), timer));
-        return deadLettersHandled(eventLoop())
-                .then(node.config().ownsThreads() && !isAwaitedByUser ? subscribers : Mono.empty());
-    }
-
     private Mono<Void> close() {
         resume(Cutoff.MESSAGES);
         Mono<Void> network = Mono.when(
@@ -325,7 +330,7 @@ public final class NodeShutdown {
         return Mono.defer(() -> {
                     node.handshake().setOpen(false);
                     status.becomeStopped();
-                    endCalls(calls::close);
+                    endCalls();
                     logged("give up pending redeliveries", node.acknowledgements()::tick);
                     logged("report lost messages", node.backlog()::close);
                     logged("clear the link meters", () -> node.observer().linksSampled(List.of()));
@@ -342,11 +347,15 @@ public final class NodeShutdown {
                         logged("dispose the transport", bound().transport().dispose())));
     }
 
-    private void endCalls(Runnable endRequestsAndJobs) {
+    private void endClusterCalls() {
         logged("end the leases", leases::stop);
         logged("end the calls on atomic maps", atomicMaps::stop);
+    }
+
+    private void endCalls() {
+        endClusterCalls();
         logged("end pending calls", node.ingress()::close);
-        logged("end requests and jobs", endRequestsAndJobs);
+        logged("end requests and jobs", calls::close);
         logged("end rate limits", buckets::close);
         logged("complete the streams", node.views()::complete);
     }

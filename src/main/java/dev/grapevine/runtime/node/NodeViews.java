@@ -182,10 +182,16 @@ public final class NodeViews {
         return left;
     }
 
-    /** Completes all streams and ends the calls that wait for confirmations. */
+    /** Completes all streams, including those that the shutdown awaits. */
     void complete() {
         left.tryEmitEmpty();
+        handedOver.tryEmitComplete();
         links = List.of();
+        completeStreams();
+    }
+
+    /** Completes the application's streams and ends the calls that wait for confirmations. */
+    void completeStreams() {
         confirmations.close();
         joinState.complete();
         health.complete();
@@ -193,7 +199,6 @@ public final class NodeViews {
         initialSync.complete();
         quorum.complete();
         comparisons.complete();
-        handedOver.tryEmitComplete();
         members.complete();
         topics.complete();
         stores.complete();

@@ -8,6 +8,6 @@ import reactor.core.publisher.Mono;
  *
  * @param work is awaited within the deadline
  * @param lostEvents supplies a count for the summary
- * @param keepsLinks whether the stop ends when the node is detached from its application. The next stop closes the links
+ * @param keepsLinks whether the stop pauses once the node is detached from its application. The next stop continues it
  */
 public record StopHook(Mono<Void> work, LongSupplier lostEvents, boolean keepsLinks) {}

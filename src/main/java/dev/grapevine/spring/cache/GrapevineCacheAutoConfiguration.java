@@ -5,6 +5,7 @@ import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.support.DaemonPools;
+import dev.grapevine.spring.support.DeferredStop;
 import dev.grapevine.spring.support.GrapevineEvictionProperties;
 import dev.grapevine.spring.support.ManagedNode;
 import dev.grapevine.spring.support.OnEnabled;
@@ -105,7 +106,7 @@ public class GrapevineCacheAutoConfiguration {
     @Configuration(proxyBeanMethods = false)
     @Conditional(Named.class)
     @EnableConfigurationProperties({GrapevineCacheProperties.class, GrapevineEvictionProperties.class})
-    @Import(EvictionFilterConfiguration.class)
+    @Import({EvictionFilterConfiguration.class, DeferredStop.class})
     static class NamedCachesConfiguration {
 
         @Bean

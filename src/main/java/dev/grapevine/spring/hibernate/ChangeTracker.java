@@ -53,8 +53,8 @@ import reactor.util.context.Context;
  *
  * <p>If a change was not locked before its commit, or its lock has expired, the second step locks it and waits. Other
  * instances can then serve the old value until that step returns. The guarantee also lapses if nothing waits, which is
- * the case with {@code grapevine.eviction-wait=0} and after the node has closed its links. Spring closes them after the
- * session factories. Until then a stopped node sends locks but no evictions, so a peer that awaits one clears its cache.
+ * the case with {@code grapevine.eviction-wait=0} and after the node has stopped, which in Spring follows the close of the
+ * session factories.
  *
  * <p><b>Threads.</b> This class is thread-safe and has no mutex of its own. {@code SlotTable}, {@link WriterTable} and
  * {@link PeerConfirmer} each synchronize their state. Both steps run on the transaction's thread. Each wait blocks that
@@ -172,8 +172,7 @@ final class ChangeTracker {
 
     /** Also waits on an interrupted thread and a detached node, since tasks and destroy methods commit during a shutdown. */
     private void await(Mono<Void> confirmation) {
-        // A detached node still serves the leases.
-        if (node.currentState() == JoinState.STOPPED && service.responders().isEmpty()) {
+        if (node.currentState() == JoinState.STOPPED) {
             if (!hasWarned.getAndSet(true)) {
                 LOG.warn("A transaction has changed cached data after Grapevine was stopped. Other instances may read"
                         + " the old state until its time to live ends. Stop the node only by closing the application");

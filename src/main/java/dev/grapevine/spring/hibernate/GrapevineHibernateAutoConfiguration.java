@@ -39,17 +39,11 @@ import reactor.core.scheduler.Scheduler;
 @AutoConfiguration(after = GrapevineCacheAutoConfiguration.class)
 @Conditional({OnEnabled.class, GrapevineHibernateAutoConfiguration.OnHibernate.class})
 @EnableConfigurationProperties({GrapevineHibernateProperties.class, GrapevineEvictionProperties.class})
-@Import({DaemonPools.class, ManagedNode.class})
+@Import({DaemonPools.class, ManagedNode.class, DeferredStop.class})
 class GrapevineHibernateAutoConfiguration {
 
-    /** Precedes the cache, and so outlives the session factories. Any destroy method before theirs can commit. */
-    @Bean(DeferredStop.BEAN)
-    DeferredStop grapevineDeferredStop(ManagedNode node) {
-        return new DeferredStop(node);
-    }
-
     @Bean
-    @DependsOn(DeferredStop.BEAN)
+    @DependsOn(DeferredStop.BEAN) // even if a servlet filter has the session factory created early
     HibernateCache grapevineHibernateCache(
             ManagedNode node,
             SharedCaches caches,

@@ -2,16 +2,20 @@ package dev.grapevine.spring.support;
 
 import dev.grapevine.Grapevine;
 import org.jspecify.annotations.NullMarked;
+import org.springframework.beans.factory.BeanFactoryInitializer;
 import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.ListableBeanFactory;
 
 /**
- * Closes the links of a node that a closing context has detached. Spring destroys this bean after those that it created
- * later, and before those that the node was built with, such as the database of its seeds.
+ * Completes the stop of a node that a closing context has detached, so that the changes of destroy methods reach the
+ * other instances' caches. Spring creates an initializer before the application's beans, and so destroys it after them.
+ * What the node was built with, such as the database of its seeds, is older still.
  */
 @NullMarked
-public final class DeferredStop implements DisposableBean {
+public final class DeferredStop implements BeanFactoryInitializer<ListableBeanFactory>, DisposableBean {
 
-    public static final String BEAN = "grapevineDeferredStop";
+    /** The name that Spring gives to an imported class. */
+    public static final String BEAN = "dev.grapevine.spring.support.DeferredStop";
 
     private final ManagedNode node;
     private volatile boolean isDue;
@@ -19,6 +23,9 @@ public final class DeferredStop implements DisposableBean {
     public DeferredStop(ManagedNode node) {
         this.node = node;
     }
+
+    @Override
+    public void initialize(ListableBeanFactory beans) {}
 
     /** Called by the context that owns the node. A child context must not stop that of its parent. */
     public void defer() {

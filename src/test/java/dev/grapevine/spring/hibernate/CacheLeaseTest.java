@@ -231,7 +231,7 @@ class CacheLeaseTest {
         assertThat(cutoff(0, slot)).isGreaterThan(loaded);
     }
 
-    /** A peer that is cut off misses the lock and its release, and the node publishes no eviction any more. */
+    /** A peer that is cut off misses the lock and its release. */
     @ParameterizedTest
     @CsvSource({"1, false", "1, true", "100, false", "100, true"})
     void aCommitOfADetachedNodeIsEvictedOnAPeerAndAJoiner(int seconds, boolean isCutOff) {

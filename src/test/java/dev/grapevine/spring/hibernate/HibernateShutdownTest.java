@@ -7,7 +7,6 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.LogLines;
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineBuilderCustomizer;
 import dev.grapevine.spring.cache.GrapevineCacheAutoConfiguration;
@@ -93,11 +92,11 @@ class HibernateShutdownTest {
             seen.add(peer.read());
         });
         prices.publish("tea").block(Await.PATIENCE);
-        stopping.onDestroy(() -> seen.add(stopping.node.currentState()));
+        stopping.onDestroy(() -> seen.add("destroyed"));
 
         stopping.context.close();
 
-        assertThat(seen).containsExactly(1, JoinState.STOPPED);
+        assertThat(seen).containsExactly(1, "destroyed");
     }
 
     @Test
